@@ -170,8 +170,10 @@ func (a Age) ProvenOrEstimated(proven Age) text.Safe {
 		return "held for about " + a.elapsed(a.Estimated) + " (estimated from " + a.basis() + ")"
 	case proven.IsKnown() && !a.exceeds(proven):
 		return proven.Phrase()
+	case a.IsKnown():
+		return "probably " + a.Phrase()
 	}
-	return onlyIf(a.IsKnown(), "probably ") + a.Phrase()
+	return "age not proven" // the table may have one, which could be an earlier holder's
 }
 
 // basis names what the estimate rests on.

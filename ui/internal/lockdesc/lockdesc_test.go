@@ -199,7 +199,7 @@ func TestTheDialogHasOneAgeAndMarksAnEstimate(t *testing.T) {
 		{seen, unknown, "probably " + seen.Phrase()},
 		{Age{Age: inspect.Age{Latest: now.Add(-20 * time.Minute)}, now: now}, bound, "probably held for at least 20m00s"},
 		{estimate, bound, "held for about 20m00s (estimated from its TTL)"},
-		{unknown, unknown, "age unknown"},
+		{unknown, unknown, "age not proven"},
 	} {
 		got := c.shown.ProvenOrEstimated(c.proven)
 		if got != c.want {
