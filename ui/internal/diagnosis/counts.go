@@ -2,8 +2,9 @@ package diagnosis
 
 import (
 	"cmp"
-	"strconv"
+	"strings"
 	"time"
+	"unicode"
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
@@ -72,24 +73,23 @@ func (c explainedLock) handovers(traced tracedCounts) text.Safe {
 		return freeNow + "changed hands at least " + times(polled) + inRun
 	case c.Lock.Hot():
 		return freeNow + "changes its value faster than dlock polls it"
+	case c.valueChanged() && c.lacksCommands():
+		return freeNow + "changed its value at least " + times(c.countEvents(inspect.HandedOver)) + inRun
 	case isFree:
 		return freeNow + "no new hold was seen" + inRun
 	}
 	return "is held, and no new hold was seen" + inRun
 }
 
-// polledAcquisitions counts a new value only if it can be another holder's. A heartbeat or a refused attempt changes
-// a number too, and where a trace has the commands, it knows better.
+// polledAcquisitions counts a new value only if it is another holder's. Where a trace has the commands, it knows better.
 func (c explainedLock) polledAcquisitions() (count int) {
 	for _, e := range c.Lock.History {
-		_, err := strconv.ParseFloat(e.Token, 64)
-		isNumber := err == nil && c.Lock.OnRedis()
-		isNewHolder := e.Kind == inspect.HandedOver && !e.Hot() && !isNumber && c.lacksCommands()
+		isNewHolder := e.Kind == inspect.HandedOver && !e.Hot() && c.lacksCommands() && c.provesNewHolder(e)
 		if e.Kind == inspect.Taken || isNewHolder {
 			count++
 		}
 	}
-	if !c.Lock.Hot() || !c.lacksCommands() {
+	if count == 0 || !c.Lock.Hot() || !c.lacksCommands() {
 		return count
 	}
 
@@ -100,6 +100,15 @@ func (c explainedLock) polledAcquisitions() (count int) {
 		}
 	}
 	return max(count, len(tokens)-1)
+}
+
+// provesNewHolder ignores the digits of a Redis value, since a heartbeat or a refused attempt changes those too.
+func (c explainedLock) provesNewHolder(e inspect.Event) bool {
+	return !c.Lock.OnRedis() || withoutDigits(e.Token) != withoutDigits(e.Why().FromToken)
+}
+
+func withoutDigits(value string) string {
+	return strings.Join(strings.FieldsFunc(value, unicode.IsDigit), "")
 }
 
 func times(n int) text.Safe {

@@ -12,8 +12,12 @@ import (
 func TestALockWhoseHoldsEndGetsItsOwnCounts(t *testing.T) {
 	const run = 14 * time.Second
 	taken := inspect.Event{Kind: inspect.Taken}
-	newToken := inspect.Event{Kind: inspect.HandedOver, Token: diagnosistest.Token}
-	newDeadline := inspect.Event{Kind: inspect.HandedOver, Token: "1772421600.5"}
+	change := func(from, to string) inspect.Event {
+		return inspect.Event{Kind: inspect.HandedOver, Token: to, Reason: &inspect.Reason{FromToken: from}}
+	}
+	newToken := change("a41c7be09f3d5e62", diagnosistest.Token)
+	newDeadline := change("1772421599.25", "1772421600.5")
+	newBeat := change(`{"owner":"web-1","beat":1772421599}`, `{"owner":"web-1","beat":1772421600}`)
 	const unknown = ". Refused attempts are unknown, since its clients were not traced."
 	for name, c := range map[string]struct {
 		sample who.Lock
@@ -39,6 +43,10 @@ func TestALockWhoseHoldsEndGetsItsOwnCounts(t *testing.T) {
 		},
 		"no trace":    {events: []inspect.Event{taken, newToken}, want: "changed hands at least 2 times in 14s" + unknown},
 		"a heartbeat": {events: []inspect.Event{taken, newDeadline}, want: "changed hands at least once in 14s" + unknown},
+		"only heartbeats": {
+			events: []inspect.Event{newBeat, newBeat},
+			want:   "changed its value at least 2 times in 14s" + unknown,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := diagnosistest.New()

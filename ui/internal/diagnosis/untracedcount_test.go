@@ -14,7 +14,7 @@ import (
 func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
 	const processID = "4200"
 	changing := []string{"not seen to be free", "each refused attempt", "stop them", "!changes holders", "!healthy", "!usually"}
-	normal := []string{"changed hands at least", "!stop them"}
+	normal := []string{"changed its value at least", "!stop them"}
 	briefly := func(commands string) func(*Run) {
 		return func(r *Run) {
 			sending(commands)(r)
@@ -29,9 +29,9 @@ func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
 	}{
 		"a count":               {"35", inspect.HandedOver, untraced, changing},
 		"a short trace":         {"35", inspect.HandedOver, briefly("a 1 INCR"), changing},
-		"a deletion in a trace": {"35", inspect.HandedOver, briefly("a 1 INCR; a 1 DEL"), []string{"changed hands at least"}},
+		"a deletion in a trace": {"35", inspect.HandedOver, briefly("a 1 INCR; a 1 DEL"), []string{"changed its value at least"}},
 		"released":              {"35", inspect.Released, untraced, normal},
-		"acquired":              {"35", inspect.Taken, untraced, normal},
+		"acquired":              {"35", inspect.Taken, untraced, []string{"changed hands at least once", "!stop them"}},
 		"a masked count":        {dialect.Mask("35"), inspect.HandedOver, untraced, changing},
 		"no rising count":       {processID, inspect.HandedOver, untraced, normal},
 	} {
