@@ -12,11 +12,15 @@ import (
 	"dlock/ui/cli/internal/clitest/harness"
 )
 
-// limitAtOutput notes the memory limit of the process at the last write.
+// limitAtOutput notes the memory limit of the process at the last write of the answer. The offer of a longer run
+// follows the observation, whose locks the limit was for.
 type limitAtOutput struct{ limit int64 }
 
 func (w *limitAtOutput) Write(b []byte) (int, error) {
-	w.limit = debug.SetMemoryLimit(-1)
+	isOffer := strings.HasPrefix(strings.TrimSpace(string(b)), "To watch for longer:")
+	if !isOffer {
+		w.limit = debug.SetMemoryLimit(-1)
+	}
 	return len(b), nil
 }
 
