@@ -37,6 +37,18 @@ func (s *Survey) clusterQuarantine() (paragraphs []text.Safe) {
 	return paragraphs
 }
 
+// quarantineNote follows the verdict on a free lock, which would otherwise read as available. A Redlock's other nodes may grant it.
+func (c explainedLock) quarantineNote() text.Safe {
+	if c.Lock.State != inspect.Expired || c.Snapshot.Target.Quorum > 1 {
+		return ""
+	}
+	barsLock := func(f inspect.NodeFinding) bool {
+		isNamed := func(one inspect.Copy) bool { return slices.Contains(f.Nodes, one.Node) }
+		return f.ID == evidence.FindingQuarantine && slices.ContainsFunc(c.Lock.Copies, isNamed)
+	}
+	return onlyIf(slices.ContainsFunc(c.Snapshot.Findings, barsLock), "dlock clients cannot acquire it until the quarantine ends.")
+}
+
 // judgesNodes reports whether the survey is of a Redlock that still has a quorum.
 func (s *Survey) judgesNodes() bool {
 	return s.Target.Quorum >= 2 && !s.Stalled && !words.QuorumLost(s.Target)

@@ -147,3 +147,28 @@ func TestLocksOnOneNodeEachMayBeOnShards(t *testing.T) {
 		})
 	}
 }
+
+func TestAFreeLockOnANodeInQuarantineIsNotCalledAvailable(t *testing.T) {
+	const note = "cannot acquire it until the quarantine ends"
+	for name, c := range map[string]struct {
+		state  inspect.State
+		node   string
+		quorum int
+		want   string
+	}{
+		"free":          {inspect.Expired, "n1", 1, note},
+		"held":          {inspect.Held, "n1", 1, "!" + note},
+		"another shard": {inspect.Expired, "n2", 1, "!" + note},
+		"a Redlock":     {inspect.Expired, "n1", 2, "!" + note},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := diagnosistest.New()
+			s.Target.Quorum = c.quorum
+			s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: evidence.FindingQuarantine}, Nodes: []string{c.node}}}
+			s.Add("lock:a", assessment{}).State = c.state
+			survey := surveyOf(s, time.Minute)
+			lock := Case{Lock: s.Locks[0]}
+			wantIn(t, string(survey.writer().Explain(lock).Sentence), c.want)
+		})
+	}
+}
