@@ -39,7 +39,7 @@ const notifications = "keyspace notifications"
 // Nothing may follow MONITOR on its connection. RESET would end the transaction, so it gets its own.
 var optional = []struct{ name, command, without string }{
 	{"INFO", "INFO", "no findings about memory, restarts or replicas, no tracking, and no samples; " +
-		"dlock's own lock is not protected after a failover or a restart from a snapshot"},
+		"dlock's own lock is not protected after a failover or a restart from a snapshot, and an empty restart can stop its holders"},
 	{"CONFIG", "CONFIG GET save", "snapshot and replica settings are not checked"},
 	{"OBJECT", "OBJECT IDLETIME", "no likely waiters, and less evidence of a lock's age"},
 	{"CLIENT TRACKING", "CLIENT TRACKING OFF", "among many keys, locks that are shorter than a scan can be missed"},

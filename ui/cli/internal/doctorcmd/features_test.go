@@ -14,3 +14,11 @@ func TestAFullServerIsNotSaidToLackTheCommandsOfTheCheck(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestADeniedINFOIsSaidToCostRunningJobs(t *testing.T) {
+	for _, f := range optional {
+		if f.name == "INFO" && !strings.Contains(f.without, "an empty restart can stop its holders") {
+			t.Error(f.without)
+		}
+	}
+}
