@@ -313,7 +313,8 @@ func TestNoFaultOfASingleServerStopsAHealthyHolder(t *testing.T) {
 				if !k.Valid() || len(rivals[i]) > 0 {
 					t.Errorf("seed %d: the holder has ended with %v; a rival has returned: %v", seed, k.Err(), len(rivals[i]) > 0)
 				}
-				s.is("the release", k.Release(background), nil)
+				// A pool sees that a socket is closed before it uses it. On these pipes the first attempt may find that out.
+				s.is(fmt.Sprint("the release with seed ", seed), k.AwaitRelease(background), nil)
 			}
 			for i, k := range locks {
 				next := <-rivals[i]
