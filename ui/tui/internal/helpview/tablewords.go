@@ -65,6 +65,7 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"5 locks", "held in a group; " + sc.Glyph.More + " if the number is rising", true},
 			{sc.Glyph.AtLeast + "30/min", "a group's recent acquisitions; polling misses short holds", true},
 			{"5 keys", "those of a group that may be locks or data", redis},
+			{"+ 5 possible", "the same, beside the locks of that group", redis},
 		},
 		{
 			{"TTL", "time left unless renewed; the bar is its share of the full TTL", true},
