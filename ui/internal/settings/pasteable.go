@@ -56,6 +56,9 @@ func (s *Settings) ReleaseAccess() cmdline.Access {
 	if !s.hasTLSOnlyForExporter() { // or Options has it
 		access.VerdictOptions = append(access.VerdictOptions, s.repeatedExporter()...)
 	}
+	if s.noMonitor && s.From("no-monitor").Kind == FromFlag { // or a pasted command would trace against the user's will
+		access.VerdictOptions = append(access.VerdictOptions, "--no-monitor")
+	}
 	for _, raw := range s.Nodes {
 		u := userinfo(raw)
 		if u != nil && u.Username() != "" {

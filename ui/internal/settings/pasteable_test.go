@@ -32,6 +32,23 @@ func TestAPasteableCommandAsksForThePassword(t *testing.T) {
 	}
 }
 
+func TestAPrintedWhyKeepsATypedBanOnMonitor(t *testing.T) {
+	for typed, want := range map[string]string{"--no-monitor": "--no-monitor", "--no-monitor=false": ""} {
+		var s Settings
+		flags := pflag.NewFlagSet("dlock", pflag.ContinueOnError)
+		s.Register(flags, NewEnvironment([]string{"DLOCK_CONFIG=none"}), []string{"default"})
+		if err := flags.Parse([]string{typed}); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Resolve(false); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(s.ReleaseAccess().VerdictOptions, " "); got != want {
+			t.Errorf("%s: %q", typed, got)
+		}
+	}
+}
+
 func TestACommandForOneNodeKeepsItsLogin(t *testing.T) {
 	config := writeFile(t, "[profile.prod]\nnodes = [\"redis://a:1\", \"rediss://b:2\"]\n")
 	for want, env := range map[string][]string{
