@@ -15,10 +15,14 @@ import (
 // repeatedly is the least number of commands that show a loop.
 const repeatedly = 3
 
-// commandsOn returns the traced commands on a lock that is held. They are counted only on the key as it was typed.
+// countsCommandsOn is true only of the key as it was typed.
+func (w Writer) countsCommandsOn(c Case) bool {
+	return w.Run.Literal == nil && slices.Contains(w.Run.Keys, c.Lock.ID.Key)
+}
+
+// commandsOn returns the traced commands on a lock that is held.
 func (w Writer) commandsOn(c Case) []trace.CommandCount {
-	isTyped := w.Run.Literal == nil && slices.Contains(w.Run.Keys, c.Lock.ID.Key)
-	if !isTyped || c.Lock.State != inspect.Held || c.looksLikeData() {
+	if !w.countsCommandsOn(c) || c.Lock.State != inspect.Held || c.looksLikeData() {
 		return nil
 	}
 	return w.Run.Commands

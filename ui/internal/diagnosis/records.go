@@ -15,14 +15,18 @@ import (
 // This file words the answer about a key that seems to be a record, and that clients read. A release would delete data
 // that is in use, so the answer has none.
 
-// isReadRecord reports whether clients have accessed such a key during a trace that has shown no attempt to acquire it.
 func (w Writer) isReadRecord(c Case) bool {
+	return c.Lock.SeemsRecord() && c.Class() != Problem && w.isOnlyRead(c)
+}
+
+// isOnlyRead reports whether clients have accessed a record during a trace that has shown no attempt to acquire it.
+func (w Writer) isOnlyRead(c Case) bool {
 	l := c.Lock
-	if !l.SeemsRecord() || c.Class() == Problem {
-		return false
-	}
 	if slices.ContainsFunc(w.commandsOn(c), isRead) {
 		return true
+	}
+	if w.countsCommandsOn(c) && len(w.Run.Commands) == 0 { // an exporter's reads reset the idle time too
+		return false
 	}
 	if w.isLittleTraced() { // the accesses may be attempts that fell into its gaps
 		return false
