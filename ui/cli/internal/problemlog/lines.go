@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/metrics"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
@@ -73,7 +74,7 @@ func holdEnds(s *inspect.Snapshot, key string, l *inspect.Lock) (ends []inspect.
 	return ends
 }
 
-// describeLoss names the holder that may still be running, if an event has it.
+// describeLoss names the holder that may still be running.
 func describeLoss(s *inspect.Snapshot, l *inspect.Lock) []slog.Attr {
 	for _, e := range slices.Backward(holdEnds(s, l.ID.Key, l)) {
 		reason := e.Why()
@@ -92,6 +93,12 @@ func describeLoss(s *inspect.Snapshot, l *inspect.Lock) []slog.Attr {
 			name = lockdesc.ClientNamed(owner.Name, owner.Token).ID(holderFormat)
 		}
 		return []slog.Attr{field("previous_holder", name), field("cause", howEnded(e))}
+	}
+	// An expiry can become an alarm minutes later. A busy lock has no event of it by then, but its finding has the holder.
+	for _, f := range masked(l).Findings {
+		if f.ID == evidence.FindingRetaken {
+			return []slog.Attr{field("cause", text.Clean(f.Text))}
+		}
 	}
 	return nil
 }

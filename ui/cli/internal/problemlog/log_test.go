@@ -331,6 +331,14 @@ func TestALossIsLoggedAtOnceWithItsHolder(t *testing.T) {
 		"key=lock:b|status=two-holders? holder=web-3:4711|previous_holder=77be…0001 cause=expired")
 }
 
+func TestALateAlarmAboutAnExpiryNamesTheHolderOfThatTime(t *testing.T) {
+	l := held("lock:a", evidence.FindingRetaken)
+	l.Findings[0].Text = "The lock expired at 02:57:00: its holder at that time, web-1:7, may still be running."
+	e := newExporter()
+	e.poll(1, l)
+	e.want(t, `status=two-holders? holder=web-3:4711|cause="The lock expired at 02:57:00|web-1:7`)
+}
+
 func TestLocksThatAlertsCountWithoutAProblemStatus(t *testing.T) {
 	degraded := func(third inspect.Answer) *inspect.Lock {
 		return with(held("lock:a"), func(l *inspect.Lock) {
