@@ -214,7 +214,10 @@ func TestKeysStartAgainOnlyWithinLimits(t *testing.T) {
 func TestAConstantValueNeedsAGuardOnEachNodeThatHasIt(t *testing.T) {
 	for g, want := range map[*inspect.Guard]Reason{
 		guardOf(judge.WatchNoConnection, "a"): NoConnection,
-		nil:                                   Unguarded, guardOf(judge.WatchRejected, "a"): Unguarded, guardOf(judge.WatchFailed, "a"): GuardLost, guardOf(judge.Watching, "a"): Selected,
+		nil:                                   Unguarded,
+		guardOf(judge.WatchRejected, "a"):     Unguarded,
+		guardOf(judge.WatchFailed, "a"):       GuardLost,
+		guardOf(judge.Watching, "a"):          Selected,
 	} {
 		l := stored{key: "a", token: constant}.read(start)
 		l.Copies = append(l.Copies, inspect.Copy{Node: "n2", Answer: inspect.AnswerUnreachable})
