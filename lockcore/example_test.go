@@ -127,7 +127,7 @@ func ExampleLock_Detach() {
 	if err != nil {
 		panic(err)
 	}
-	defer lock.Release(ctx) // does nothing after Detach
+	defer func() { _ = lock.Release(ctx) }() // does nothing after Detach
 	if err := lock.Detach(); err != nil {
 		panic(err) // the lock was lost
 	}
