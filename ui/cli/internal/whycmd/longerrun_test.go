@@ -34,3 +34,15 @@ func TestTheLongerRunKeepsTheUsersQuestion(t *testing.T) {
 		}
 	}
 }
+
+func TestALongerTraceReplacesTheLongerRun(t *testing.T) {
+	s := surveyOf(func(s *diagnosistest.Scene) {
+		s.Add("lock:a", inspect.Assessment{Conclusion: inspect.SeemsMeantToExpire})
+	}, diagnosis.Run{Keys: []string{"lock:a"}})
+	p := printer{page: &output.Page{}, survey: s}
+	p.chart = func(*inspect.Lock) lanes.Chart { return lanes.Chart{} }
+	ending := p.write()
+	if !strings.Contains(p.page.String(), "--for 10m") || !ending.isZero() {
+		t.Errorf("%v follows:\n%s", ending.step.Commands, p.page)
+	}
+}
