@@ -20,12 +20,6 @@ var holderFormat = lockdesc.Format{Live: true}
 
 func field(name string, value text.Safe) slog.Attr { return slog.String(name, string(value)) }
 
-// masked is the lock as /locks shows it without a password, since a log has more readers than a server.
-func masked(l *inspect.Lock) *inspect.Lock {
-	s := inspect.Snapshot{Locks: []*inspect.Lock{l}}
-	return s.WithoutGuessableHashes().WithMaskedNames().Locks[0]
-}
-
 func holderOf(l *inspect.Lock) text.Safe {
 	return lockdesc.HoldersOf(masked(lockdesc.WithLastHolder(l))).Cell(holderFormat)
 }
@@ -33,7 +27,7 @@ func holderOf(l *inspect.Lock) text.Safe {
 func identify(l *inspect.Lock, status text.Safe) []slog.Attr {
 	return []slog.Attr{
 		field("key", text.Name(masked(l).ID.Key)),
-		field("group", text.Name(metrics.GroupOf(l.ID.Key))),
+		field("group", text.Name(metrics.GroupOf(hidePassword(l.ID.Key)))),
 		field("status", status),
 		field("holder", holderOf(l)),
 	}
@@ -97,7 +91,7 @@ func describeLoss(s *inspect.Snapshot, l *inspect.Lock) []slog.Attr {
 	// An expiry can become an alarm minutes later. A busy lock has no event of it by then, but its finding has the holder.
 	for _, f := range masked(l).Findings {
 		if f.ID == evidence.FindingRetaken {
-			return []slog.Attr{field("cause", text.Clean(f.Text))}
+			return []slog.Attr{field("cause", text.Clean(hidePassword(f.Text)))}
 		}
 	}
 	return nil

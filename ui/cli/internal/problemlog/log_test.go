@@ -414,6 +414,31 @@ func TestLinesHideSecretsAndCannotBeForged(t *testing.T) {
 	}
 }
 
+func TestLinesHideThePasswordOfAURL(t *testing.T) {
+	for _, c := range []struct{ key, value, want string }{
+		{"lock:a", "postgres://app:hunter2@db:5432/x", "holder=postgres://app:[hidden]@db:5432/x "},
+		{"lock:a", "redis://:hunter2@db", "holder=redis://:[hidden]@db "},
+		{"lock:a", "amqp://app:a@b/hunter2@mq", "holder=amqp://app:[hidden]@mq "},
+		{"lock:a", "https://app:" + strings.Repeat("hunter2", 100) + "@web-3", "holder=http…eb-3 "},
+		{"lock:sync:ftp://app:hunter2@nas/x", "web-3:4711", "key=lock:sync:ftp://app:[hidden]@nas/x "},
+		{"lock:a", "akka://jobs@web-3:2552", "holder=akka://jobs@web-3:2552 "},
+		{"lock:a", "http://web-3:8080/jobs", "holder=http://web-3:8080/jobs "},
+	} {
+		owner := inspect.Owner{Token: c.value, Holds: true}
+		l := with(overdue(c.key), func(l *inspect.Lock) { l.Owners = []inspect.Owner{owner} })
+		e := newExporter()
+		e.poll(11, l)
+		e.poll(1)
+		if e.count("hunter2") > 0 {
+			t.Errorf("the password is in %q", e.lines)
+		}
+		e.want(t, c.want, c.want)
+		if l.Owners[0].Token != c.value {
+			t.Errorf("the snapshot's token has become %q", l.Owners[0].Token)
+		}
+	}
+}
+
 func TestABurstIsLimitedAndCounted(t *testing.T) {
 	var locks []*inspect.Lock
 	for n := range 200 {
