@@ -1,6 +1,7 @@
 package lockcore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -42,22 +43,33 @@ type delivery struct {
 	subscribed bool
 }
 
+// exchange is the state that the reader of a PubSub shares with its monitor.
+type exchange struct {
+	replied    chan struct{}
+	subscribed atomic.Bool
+	// requested is set for each SUBSCRIBE or PING, so that the server may reject it once.
+	requested atomic.Bool
+}
+
 // deliveries yields what the server sends, until ctx ends or the client is closed.
 func (s subscription) deliveries(ctx context.Context) iter.Seq[delivery] {
 	return func(yield func(delivery) bool) {
 		var failingSince time.Time
 		for ctx.Err() == nil && s.receive(ctx, yield, &failingSince) {
+			// No connection is open during the pause: a reply that waited on one would later pass for a sign of life.
+			if !failingSince.IsZero() && s.awaitRedial(ctx, time.Since(failingSince)) != nil {
+				return
+			}
 		}
 	}
 }
 
-// receive reads one PubSub, which reconnects by itself after errors that it notices.
+// receive reads one PubSub, which reconnects by itself after the first error that it notices.
 // It reports whether another PubSub is to take over. failingSince is zero while the server replies.
 func (s subscription) receive(ctx context.Context, yield func(delivery) bool, failingSince *time.Time) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	sub := s.server.Subscribe(ctx) // connects with the first channel, below
-	replied := make(chan struct{}, 1)
-	var subscribed atomic.Bool
+	x := exchange{replied: make(chan struct{}, 1)}
 	var helpers sync.WaitGroup
 	defer helpers.Wait()
 	defer cancel()
@@ -66,10 +78,14 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, fa
 		<-ctx.Done()
 		_ = sub.Close() // ends Receive, and a write that blocks
 	})
-	_ = sub.Subscribe(ctx, s.channel) // after an error Receive connects and subscribes again
+	x.requested.Store(true)
+	if err := sub.Subscribe(ctx, s.channel); err != nil {
+		*failingSince = cmp.Or(*failingSince, time.Now())
+		return !isClientClosed(err)
+	}
 	helpers.Go(func() {
 		defer cancel()
-		s.monitor(ctx, sub, replied, &subscribed)
+		s.monitor(ctx, sub, &x)
 	})
 
 	for {
@@ -81,10 +97,10 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, fa
 		_, refusal := errors.AsType[redis.Error](err)
 		if err == nil || refusal {
 			select {
-			case replied <- struct{}{}:
+			case x.replied <- struct{}{}:
 			default:
 			}
-		} else if subscribed.Swap(false) && !yield(delivery{}) {
+		} else if x.subscribed.Swap(false) && !yield(delivery{}) {
 			return false
 		}
 
@@ -92,12 +108,14 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, fa
 			if ctx.Err() != nil || isClientClosed(err) {
 				return ctx.Err() != nil
 			}
-			if failingSince.IsZero() {
-				*failingSince = time.Now()
-			} else if s.awaitRedial(ctx, time.Since(*failingSince)) == ErrClosed {
-				return false
+			isFirstError := failingSince.IsZero()
+			*failingSince = cmp.Or(*failingSince, time.Now())
+			// The monitor repeats a rejected request on the same connection.
+			isRejectedRequest := refusal && x.requested.Swap(false)
+			if isFirstError || isRejectedRequest {
+				continue
 			}
-			continue
+			return true
 		}
 
 		*failingSince = time.Time{}
@@ -105,7 +123,7 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, fa
 		switch got := got.(type) {
 		case *redis.Subscription:
 			d.subscribed = got.Kind == "subscribe"
-			subscribed.Store(d.subscribed)
+			x.subscribed.Store(d.subscribed)
 		case *redis.Message:
 			d.message = got
 		default:
@@ -118,16 +136,14 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, fa
 }
 
 // monitor returns when the server has not replied to a probe in time, or ctx ends.
-func (s subscription) monitor(
-	ctx context.Context, sub *redis.PubSub, replied <-chan struct{}, subscribed *atomic.Bool,
-) {
+func (s subscription) monitor(ctx context.Context, sub *redis.PubSub, x *exchange) {
 	timer := time.NewTimer(pingAfter)
 	defer timer.Stop()
 	for probed := false; ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-replied:
+		case <-x.replied:
 			probed = false
 			timer.Reset(pingAfter)
 		case <-timer.C:
@@ -135,8 +151,9 @@ func (s subscription) monitor(
 				return
 			}
 			probed = true
+			x.requested.Store(true)
 			// A probe that cannot be sent gets no reply, so its error adds nothing.
-			if subscribed.Load() {
+			if x.subscribed.Load() {
 				_ = sub.Ping(ctx)
 			} else {
 				_ = sub.Subscribe(ctx, s.channel) // a busy server may have refused it

@@ -1,9 +1,13 @@
 package lockcore_test
 
 import (
+	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/alicebob/miniredis/v2/server"
 )
 
 func TestHandOversResumeAfterASubscriptionFailed(t *testing.T) {
@@ -62,6 +66,72 @@ func TestAnIdleSubscriptionIsKept(t *testing.T) {
 		time.Sleep(time.Minute)
 		if after := b.nodes[0].redis.TotalConnectionCount(); after != before {
 			t.Errorf("%d new connections", after-before)
+		}
+	})
+}
+
+// An idle Locker pauses for seconds after an outage. A reply that it read only afterwards would
+// pass for a sign of life of a connection that has died meanwhile.
+func TestASubscriptionThatDiesAfterAnOutageIsReplacedInTime(t *testing.T) {
+	for outage := 4 * time.Second; outage < 10*time.Second; outage += time.Second {
+		t.Run(fmt.Sprint(outage), func(t *testing.T) {
+			t.Parallel()
+			played(t, 3, time.Minute, func(t *testing.T, b *bubble) {
+				c, site := b.actor(0), b.nodes[0].site
+				defer c.close()
+				var requests atomic.Int32
+				resubscribed := make(chan struct{})
+				c.links[0].holdsUp = func(request []byte) bool {
+					if !isSubscribe(request) {
+						return false
+					}
+					switch requests.Add(1) {
+					case 2: // the first after the outage
+						site.cutAll()
+					case 3:
+						close(resubscribed)
+					}
+					return false
+				}
+				c.take("warm", 0).release()
+				time.Sleep(time.Second)
+
+				site.crash()
+				time.Sleep(outage)
+				site.recover()
+				<-resubscribed
+				time.Sleep(50 * time.Millisecond)
+				c.dropSilently(0, nil)
+			})
+		})
+	}
+}
+
+// Since Redis 7, a new user may not subscribe to any channel.
+func TestARejectedSubscriptionKeepsItsConnection(t *testing.T) {
+	played(t, 3, time.Minute, func(t *testing.T, b *bubble) {
+		n := b.nodes[0]
+		n.identify()
+		c := b.actor(0)
+		defer c.close()
+		var rejected atomic.Int32
+		n.intercept(func(peer *server.Peer, command string, _ ...string) bool {
+			if command != "SUBSCRIBE" {
+				return false
+			}
+			rejected.Add(1)
+			peer.WriteError("NOPERM No permissions to access a channel")
+			return true
+		})
+		c.take("warm", 0).release()
+		time.Sleep(time.Second)
+		before := n.redis.TotalConnectionCount()
+		time.Sleep(time.Minute)
+		if after := n.redis.TotalConnectionCount(); after != before {
+			t.Errorf("%d new connections", after-before)
+		}
+		if got := rejected.Load(); got < 15 || got > 25 {
+			t.Errorf("%d requests to subscribe in a minute, want about 20", got)
 		}
 	})
 }
