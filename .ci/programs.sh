@@ -120,7 +120,7 @@ prepare() {
         export DLOCK_REQUIRE_MYSQL=1
       fi
       ;;
-    actionlint | golangci-lint | goreleaser)
+    actionlint | goreleaser)
       if ! has "$1" && from_conda "$1"; then ln -s "$cache/conda-$1/bin/$1" "$cache/bin"; fi
       ;;
     other-servers)
@@ -193,10 +193,16 @@ stop_postgres() {
   rm -rf "$postgres_data"
 }
 
-# Neither Debian nor conda-forge has etcd 3.6 everywhere, so it is built from its module.
+# Neither Debian nor conda-forge has etcd 3.7 everywhere, so it is built from its module.
 etcd_folder() { echo "$cache/etcd-$(cat .ci/etcd/{*.go,go.mod,go.sum} | git hash-object --stdin)"; }
 build_etcd() { cached "$(etcd_folder)" compile_etcd; }
 compile_etcd() { go -C .ci/etcd build -buildvcs=false -ldflags='-s -w' -o "$1/etcd" .; }
+
+# golangci-lint rejects code for a newer Go than its own, and conda-forge's build lags, so it is built from its module.
+linter=github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
+linter_folder() { echo "$cache/golangci-lint-${linter#*@}-$(go env GOVERSION)"; }
+build_linter() { cached "$(linter_folder)" compile_linter; }
+compile_linter() { GOBIN=$1 compile go install -ldflags='-s -w' "$linter"; }
 
 release_folder() { echo "$cache/dlock-$1"; }
 
