@@ -19,7 +19,7 @@ func TestIsolatedKeysAreListedOnlyOnRequestAndAsPossibleLocks(t *testing.T) {
 	t.Parallel()
 	for isolated, want := range map[bool][]string{false: nil, true: {"billing_run", "invoices"}} {
 		f := newField(t, lab.Process, 1, Config{Discover: true, Isolated: isolated})
-		for _, key := range strings.Fields("billing_run stripe_key order:17 cart:al cart:bo cart:cy cart:di cart:ed cart:flo") {
+		for key := range strings.FieldsSeq("billing_run stripe_key order:17 cart:al cart:bo cart:cy cart:di cart:ed cart:flo") {
 			f.set(key, cronToken, time.Hour, 1)
 		}
 		f.exec(1, "SET", "invoices", cronToken)

@@ -2,6 +2,7 @@ package lockcore_test
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,12 +23,7 @@ func TestNewDeploymentIsMarkedAsOne(t *testing.T) {
 		}
 		d.resume(2)
 		eventually(t, "a marker on each node", func() bool {
-			for _, marker := range d.stored(lockcore.NodeKey(lockcore.DefaultPrefix)) {
-				if marker == "" {
-					return false
-				}
-			}
-			return true
+			return !slices.Contains(d.stored(lockcore.NodeKey(lockcore.DefaultPrefix)), "")
 		})
 		if err := k.Extend(background); err != nil {
 			t.Fatal(err)

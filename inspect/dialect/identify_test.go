@@ -12,7 +12,7 @@ func TestLockIsAWholeWord(t *testing.T) {
 		false: "clock blocked unlocked unlock lastblock wallclock sherlock deadlock locket " +
 			"lockout release please BlockList flock yarn.lock package-lock.json dhcp:lease:1",
 	} {
-		for _, name := range strings.Fields(names) {
+		for name := range strings.FieldsSeq(names) {
 			if got := cluesOfName(name)&saysLock != 0; got != says {
 				t.Errorf("%s: %v", name, got)
 			}

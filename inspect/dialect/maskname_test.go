@@ -104,7 +104,7 @@ func TestLockWordsDoNotCountInRandomStrings(t *testing.T) {
 			" orderLock01ARZ3NDEKTSV4RRFFQ69G5FAV lck_V1StGXR8_Z5jdHi6B-myT orderLock_V1StGXR8_Z5jdHi6B-myT " +
 			"S3ToGCSSyncLockV2 PDFToHTMLConverterLock k8sNodeDrainLockEu1a2 user42order17item3lock " + phpSessionID + "_LOCK",
 	} {
-		for _, name := range strings.Fields(names) {
+		for name := range strings.FieldsSeq(names) {
 			if SaysLock(name) != says {
 				t.Errorf("%s: want %v", name, says)
 			}

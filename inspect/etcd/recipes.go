@@ -24,9 +24,9 @@ func lockOf(kv consensus.KV) (name string, d dialect.Decoded, ok bool) {
 		return key, d, false
 	}
 
-	if at := strings.LastIndexByte(key, '/'); at >= 0 {
-		if d, ok := queued(key[:at], key[at+1:], kv); ok {
-			return key[:at], d, true
+	if prefix, last, found := strings.CutLast(key, "/"); found {
+		if d, ok := queued(prefix, last, kv); ok {
+			return prefix, d, true
 		}
 	}
 	if d, ok := ensemble.Patroni(key); ok {

@@ -50,11 +50,8 @@ func (s *session) token() string {
 
 // host is the address without its port. The server writes an IPv6 address without brackets.
 func (s *session) host() string {
-	colon := strings.LastIndexByte(s.address, ':')
-	if colon < 0 {
-		return s.address
-	}
-	return s.address[:colon]
+	host, _, _ := strings.CutLast(s.address, ":")
+	return host
 }
 
 // owner has the form label/host, as the owners of dlock's own locks.

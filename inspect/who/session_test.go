@@ -96,7 +96,7 @@ func TestServersNameHolderAndWaiter(t *testing.T) {
 	l := startServers(t, 1)
 	contend(t, l.URLs()...)
 	rules := []any{"acl", "setuser", "who", "reset", "resetchannels", "on", ">pw", "~lock:*", "+pttl", "+getrange", "+info", "+time"}
-	for _, rule := range strings.Fields(Permissions) {
+	for rule := range strings.FieldsSeq(Permissions) {
 		rules = append(rules, rule)
 	}
 	if err := labtest.Client(t, l.Nodes()[0]).Do(t.Context(), rules...).Err(); err != nil {

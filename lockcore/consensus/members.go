@@ -22,7 +22,7 @@ type Member struct {
 }
 
 // askEach asks members side by side. A member that hangs costs one Timeout.
-func askEach[T any](ctx context.Context, a *access, addrs []string, ask func(ctx context.Context, addr string) T) []T {
+func (a *access) askEach[T any](ctx context.Context, addrs []string, ask func(ctx context.Context, addr string) T) []T {
 	patience := a.options.Timeout
 	if a.options.Dialer != nil {
 		patience += a.options.DialTimeout
@@ -45,7 +45,7 @@ func (c *Etcd) Members(ctx context.Context, all bool) []Member {
 	if !all {
 		addrs = addrs[c.member.Load():][:1]
 	}
-	return askEach(ctx, &c.access, addrs, func(ctx context.Context, addr string) Member {
+	return c.askEach(ctx, addrs, func(ctx context.Context, addr string) Member {
 		var out struct {
 			Version string
 			Errors  []string
@@ -79,7 +79,7 @@ var (
 
 // Members asks all members of the URL.
 func (c *ZooKeeper) Members(ctx context.Context) []Member {
-	return askEach(ctx, &c.access, c.url.Addrs, func(ctx context.Context, addr string) Member {
+	return c.askEach(ctx, c.url.Addrs, func(ctx context.Context, addr string) Member {
 		message, err := c.fourLetters(ctx, addr, "srvr")
 		m := Member{Addr: addr, Err: err}
 		if version := zkVersion().FindStringSubmatch(message); version != nil {
@@ -99,7 +99,7 @@ type Session struct {
 
 // Sessions lists, by id, the clients of those members of the URL that permit the command cons.
 func (c *ZooKeeper) Sessions(ctx context.Context) map[int64]Session {
-	answers := askEach(ctx, &c.access, c.url.Addrs, func(ctx context.Context, addr string) string {
+	answers := c.askEach(ctx, c.url.Addrs, func(ctx context.Context, addr string) string {
 		message, _ := c.fourLetters(ctx, addr, "cons")
 		return message
 	})

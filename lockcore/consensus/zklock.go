@@ -58,7 +58,7 @@ func (c *ZooKeeper) KeepAlive(ctx context.Context) error { return c.Sync(ctx) }
 
 func (c *ZooKeeper) join(ctx context.Context, dir, stem, owner string) error {
 	// The request is awaited in any case: it must not overtake the leaving of the line.
-	_, err := ask(context.WithoutCancel(ctx), c, func(conn *zk.Conn) (any, error) {
+	_, err := c.ask(context.WithoutCancel(ctx), func(conn *zk.Conn) (any, error) {
 		return nil, create(conn, path.Join(dir, stem), []byte(owner), zk.FlagEphemeralSequential)
 	})
 	return err
@@ -120,7 +120,7 @@ func (c *ZooKeeper) claim(ctx context.Context, dir, stem string, line []string) 
 	}
 
 	key := path.Join(dir, line[0])
-	return ask(ctx, c, func(conn *zk.Conn) (Hold, error) {
+	return c.ask(ctx, func(conn *zk.Conn) (Hold, error) {
 		_, stat, err := conn.Get(key)
 		if err != nil {
 			return Hold{}, err
@@ -146,7 +146,7 @@ func (c *ZooKeeper) waitInLine(ctx context.Context, ahead int) error {
 }
 
 func (c *ZooKeeper) delete(ctx context.Context, name string) error {
-	_, err := ask(ctx, c, func(conn *zk.Conn) (any, error) { return nil, conn.Delete(name, -1) })
+	_, err := c.ask(ctx, func(conn *zk.Conn) (any, error) { return nil, conn.Delete(name, -1) })
 	return err
 }
 

@@ -71,7 +71,7 @@ func (c *ZooKeeper) drop(s *zkSession) {
 }
 
 // ask sends a request of the library, which knows no contexts.
-func ask[T any](ctx context.Context, c *ZooKeeper, request func(*zk.Conn) (T, error)) (none T, err error) {
+func (c *ZooKeeper) ask[T any](ctx context.Context, request func(*zk.Conn) (T, error)) (none T, err error) {
 	if ctx.Err() != nil {
 		return none, c.broken(ctx.Err())
 	}
@@ -142,7 +142,7 @@ func (c *ZooKeeper) failure(s *zkSession, err error) error {
 
 // Sync returns when the member has all that the leader had.
 func (c *ZooKeeper) Sync(ctx context.Context) error {
-	_, err := ask(ctx, c, func(conn *zk.Conn) (string, error) { return conn.Sync("/") })
+	_, err := c.ask(ctx, func(conn *zk.Conn) (string, error) { return conn.Sync("/") })
 	return err
 }
 
@@ -158,7 +158,7 @@ func (c *ZooKeeper) List(ctx context.Context, path string) (ZNode, []string, err
 		node  ZNode
 		names []string
 	}
-	l, err := ask(ctx, c, func(conn *zk.Conn) (listed, error) {
+	l, err := c.ask(ctx, func(conn *zk.Conn) (listed, error) {
 		names, stat, err := conn.Children(path)
 		if err != nil {
 			return listed{}, err
@@ -177,7 +177,7 @@ type ZNode struct {
 
 // Get reads a node, or returns [ErrGone].
 func (c *ZooKeeper) Get(ctx context.Context, path string) (ZNode, error) {
-	return ask(ctx, c, func(conn *zk.Conn) (ZNode, error) {
+	return c.ask(ctx, func(conn *zk.Conn) (ZNode, error) {
 		data, stat, err := conn.Get(path)
 		hidden := errors.Is(err, zk.ErrNoAuth)
 		if hidden {

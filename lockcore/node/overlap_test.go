@@ -120,8 +120,7 @@ func TestOnlyOneDialAsksTheSentinelsAtATime(t *testing.T) {
 			n.topology = Sentinel
 			_, err := n.dialOverlapping(t.Context(), &redis.Options{Dialer: dial}, always)
 			connected := time.Since(began) - 2*link.roundTrip
-			time.Sleep(lookup) // for the other lookups, which heed no context
-			synctest.Wait()
+			synctest.Sleep(lookup) // for the other lookups, which heed no context
 
 			if err != nil || connected != want || sentinels.most != 1 {
 				t.Errorf("lookups of %v: %v, connected after %v, at most %d at a time", lookup, err, connected, sentinels.most)

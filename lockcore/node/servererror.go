@@ -24,8 +24,7 @@ func (e *ServerError) Unwrap() error { return e.Err }
 // ServerOf returns the address of the server of a cluster that an error came
 // from; "" if it tells none.
 func ServerOf(err error) string {
-	var at *ServerError
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*ServerError](err); ok {
 		return at.Addr
 	}
 	return ""

@@ -280,11 +280,11 @@ func redirection(err error) (host string, port int, once, ok bool) {
 	if len(words) != 3 {
 		return "", 0, false, false
 	}
-	colon := strings.LastIndexByte(words[2], ':')
-	port, bad := strconv.Atoi(words[2][colon+1:])
+	host, portText, hasPort := strings.CutLast(words[2], ":")
+	port, bad := strconv.Atoi(portText)
 	validPort := bad == nil && 0 <= port && port <= 65535
-	if colon < 0 || !validPort {
+	if !hasPort || !validPort {
 		return "", 0, false, false
 	}
-	return strings.Trim(words[2][:colon], "[]"), port, words[0] == "ASK", true
+	return strings.Trim(host, "[]"), port, words[0] == "ASK", true
 }

@@ -48,11 +48,11 @@ func isAdmitted(name string) bool {
 		if _, found := admitted.Load(name); found {
 			return true
 		}
-		parentEnd := strings.LastIndex(name, "/")
-		if parentEnd < 0 {
+		parent, _, isSubtest := strings.CutLast(name, "/")
+		if !isSubtest {
 			return false
 		}
-		name = name[:parentEnd]
+		name = parent
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 func TestOldFlagsAndHealthyLocksDoNotHideTheLatestPossibleLock(t *testing.T) {
 	s := diagnosistest.New()
-	for _, name := range strings.Fields("a b c") {
+	for name := range strings.FieldsSeq("a b c") {
 		addRenewed(s, "lock:"+name, time.Hour)
 		addWithoutTTL(s, name+"_lock", months, inspect.Perhaps)
 	}

@@ -57,7 +57,7 @@ func TestTheQuietLockThatExpiresWellBeforeTheFirstGetsASecondRow(t *testing.T) {
 
 func TestASecondRowIsOneThatNoGroupNeeds(t *testing.T) {
 	s := diagnosistest.New()
-	for _, name := range strings.Fields("a b c") {
+	for name := range strings.FieldsSeq("a b c") {
 		addGroup(s, name, assessment{}, expiringIn(time.Hour), expiringIn(10*time.Minute))
 	}
 	for _, c := range []struct {

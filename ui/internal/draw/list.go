@@ -65,7 +65,7 @@ func (l *List[ID]) SelectID(id ID) bool {
 }
 
 // Selected is the identity of the selected row; ok is false without rows.
-func (l *List[ID]) Selected() (id ID, ok bool) { return Current(l, l.IDs) }
+func (l *List[ID]) Selected() (id ID, ok bool) { return l.Current(l.IDs) }
 
 // Move moves the selection by d rows, down for a positive number.
 func (l *List[ID]) Move(d int) {
@@ -93,13 +93,13 @@ func (l *List[ID]) Window() (from, to int) {
 
 // Visible cuts what can be seen out of rows that run parallel to a list, and tells
 // which of those rows is selected.
-func Visible[ID comparable, R any](l *List[ID], rows []R) (shown []R, selected int) {
+func (l *List[ID]) Visible[R any](rows []R) (shown []R, selected int) {
 	from, to := l.Window()
 	return rows[min(from, len(rows)):min(to, len(rows))], l.Cursor - from
 }
 
 // Current is the selected row among rows that run parallel to a list.
-func Current[ID comparable, R any](l *List[ID], rows []R) (row R, ok bool) {
+func (l *List[ID]) Current[R any](rows []R) (row R, ok bool) {
 	if l.Cursor >= len(rows) {
 		return row, false
 	}

@@ -75,7 +75,7 @@ func TestDepth(t *testing.T) {
 
 func getenv(vars string) func(string) string {
 	return func(name string) string {
-		for _, v := range strings.Fields(vars) {
+		for v := range strings.FieldsSeq(vars) {
 			if s, ok := strings.CutPrefix(v, name+"="); ok {
 				return s
 			}

@@ -81,7 +81,7 @@ func TestACommandThatIsCutShortSaysNothing(t *testing.T) {
 func TestAHolderIsAskedAboutOnce(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "log")
 	var holds []Hold
-	for _, name := range strings.Fields("a b a c d e f a") {
+	for name := range strings.FieldsSeq("a b a c d e f a") {
 		holds = append(holds, Hold{Owner: inspect.Owner{Name: name}})
 	}
 	for i, a := range command(t, "echo %o | tee -a '"+log+"'").Ask(t.Context(), holds, time.Now) {

@@ -52,11 +52,11 @@ func userinfo(raw string) *url.Userinfo {
 	if end := strings.IndexAny(rest, "/?#"); end >= 0 {
 		rest = rest[:end]
 	}
-	at := strings.LastIndexByte(rest, '@')
-	if at < 0 {
+	userinfo, _, found := strings.CutLast(rest, "@")
+	if !found {
 		return nil
 	}
-	u, err := url.Parse("//" + rest[:at] + "@h")
+	u, err := url.Parse("//" + userinfo + "@h")
 	if err != nil {
 		return nil
 	}

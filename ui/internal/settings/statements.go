@@ -80,9 +80,9 @@ func (s *Settings) claims(flag, key string, typedClaims []string) (all []claim) 
 	}
 	for _, word := range splitClaims(typedClaims) {
 		c := claim{glob: word, where: from.where}
-		if at := strings.LastIndexByte(word, '='); at >= 0 {
-			c.glob = typed.Word(word[:at])
-			c.value = word[at+1:]
+		if glob, value, found := strings.CutLast(word, "="); found {
+			c.glob = typed.Word(glob)
+			c.value = value
 		} else if flag == flagLeader {
 			c.value = "1"
 		}

@@ -12,7 +12,7 @@ func TestAnAddressWithAPasswordIsNoKey(t *testing.T) {
 		false: `lock:bob@example.com user:bob@example.com user:bob@example.com:42 lock:job@10.0.0.1:6379 :1:lock:bob@example.com
 			app:lock:celery@web-1:4711 job:*@web-1:4711 4711@web-1 orders:42`,
 	} {
-		for _, arg := range strings.Fields(args) {
+		for arg := range strings.FieldsSeq(args) {
 			if HasCredentials(arg) != want {
 				t.Errorf("%s: want %v", arg, want)
 			}

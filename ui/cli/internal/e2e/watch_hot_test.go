@@ -133,8 +133,7 @@ func TestMetricsOfAHotLockRaiseNoAlarm(t *testing.T) {
 		go func() { _ = inspector.Watch(ctx, collector.Observe) }() // it returns the context's error
 
 		scrapeAfter := func(wait time.Duration) string {
-			time.Sleep(wait)
-			synctest.Wait()
+			synctest.Sleep(wait)
 			text, err := testutil.CollectAndFormat(collector, expfmt.TypeTextPlain, "dlock_locks", "dlock_findings")
 			if err != nil {
 				t.Fatal(err)

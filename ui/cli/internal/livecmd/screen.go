@@ -27,9 +27,8 @@ func newScreen(f *cmdutil.Factory) tui.Config {
 		Input:      f.Stdin,
 		Output:     f.Stdout,
 	}
-	at := strings.LastIndexByte(c.Operator, '@')
-	if at >= 0 {
-		c.Host = c.Operator[at+1:]
+	if _, host, found := strings.CutLast(c.Operator, "@"); found {
+		c.Host = host
 	}
 	if f.Settings.Color == "never" {
 		c.Theme = "mono"

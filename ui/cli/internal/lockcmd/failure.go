@@ -240,8 +240,7 @@ func (l *Locker) nodeFailure(nodes []lockcore.NodeError, code int, outcome strin
 	for _, n := range nodes {
 		switch node.Classify(n.Err) {
 		case node.Unreachable:
-			var quarantine *lockcore.QuarantineError
-			if !errors.As(n.Err, &quarantine) {
+			if _, ok := errors.AsType[*lockcore.QuarantineError](n.Err); !ok {
 				unreached++
 			}
 		case node.TimedOut:

@@ -108,7 +108,7 @@ func TestPanelHasNoAdviceWithoutItsReason(t *testing.T) {
 
 func TestTombstonesStandLast(t *testing.T) {
 	locks := tuitest.Refs(tuitest.LockOf("lock:a", "fffff", inspect.Expired, 0), tuitest.HeldLock())
-	for by := Order(0); by < NumOrders; by++ {
+	for by := range NumOrders {
 		for _, reverse := range []bool{false, true} {
 			if rows := sortedRows(locks, filter.Filter{}, by, reverse); rows[1] != 0 {
 				t.Errorf("by %s, reversed %v: what is gone stands first", orderLabels[by], reverse)

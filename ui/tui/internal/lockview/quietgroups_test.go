@@ -63,7 +63,7 @@ func TestOnlyALargeGroupOfLongLivedFoundKeysIsQuiet(t *testing.T) {
 
 func TestAQuietGroupComesLastAndIsCounted(t *testing.T) {
 	var locks []*inspect.Lock
-	for _, name := range strings.Fields("a b c d e f g h i j k z") {
+	for name := range strings.FieldsSeq("a b c d e f g h i j k z") {
 		locks = append(locks, heldLock(name))
 	}
 	v := new(View)

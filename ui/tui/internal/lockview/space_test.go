@@ -18,7 +18,7 @@ func TestAGroupOfThreeLocksIsNotFolded(t *testing.T) {
 	v.SetHeight(3)
 	for second := range 12 {
 		var locks []*inspect.Lock
-		for _, name := range strings.Fields("a b c d e") {
+		for name := range strings.FieldsSeq("a b c d e") {
 			for n := range 3 {
 				locks = append(locks, heldLock(fmt.Sprint(name, ":", 1000+3*second+n)))
 			}

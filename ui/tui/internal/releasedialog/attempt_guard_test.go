@@ -180,8 +180,7 @@ func (g *guardRun) interleave(tick func()) {
 			g.redis.with(func() { g.redis.connection++ })
 		}
 		g.resetTTL()
-		time.Sleep(time.Duration(1+g.rand.IntN(1500)) * time.Millisecond)
-		synctest.Wait()
+		synctest.Sleep(time.Duration(1+g.rand.IntN(1500)) * time.Millisecond)
 		tick()
 	}
 }
@@ -280,8 +279,7 @@ func (g *guardRun) inTheDialog() {
 			watched = s
 		})
 	})
-	time.Sleep(1500 * time.Millisecond)
-	synctest.Wait()
+	synctest.Sleep(1500 * time.Millisecond)
 	guard := g.in.Guard(ctx, modelKey)
 	shown := g.show()
 	d, e := newRelease("", shown.Locks, nil, time.Now())
@@ -297,8 +295,7 @@ func (g *guardRun) inTheDialog() {
 		}
 	}
 	g.interleave(tick)
-	time.Sleep(time.Until(arm(d, time.Now())))
-	synctest.Wait()
+	synctest.Sleep(time.Until(arm(d, time.Now())))
 	tick()
 	g.interleave(tick)
 	for range 2 {

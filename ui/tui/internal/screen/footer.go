@@ -79,8 +79,8 @@ func (sc *Context) CompletionLine(f *draw.TextField, options []string, usage tex
 	l.Add(sc.Key, "tab").Add(sc.Plain, "  ")
 	for _, o := range options {
 		// Of a line with arguments only the last is said.
-		if i := strings.LastIndexByte(o, ' '); i >= 0 {
-			o = o[i+1:]
+		if _, last, found := strings.CutLast(o, " "); found {
+			o = last
 		}
 		if f.Prompt == draw.FilterPrompt {
 			o = o[strings.IndexByte(o, ':')+1:] // the field stands there already
