@@ -51,22 +51,40 @@ type exchange struct {
 	requested atomic.Bool
 }
 
+// outage is a subscription's current series of errors.
+type outage struct {
+	since     time.Time // zero while the server replies
+	lastError time.Time
+	pausesDue int // one for each connection that was attempted in vain
+}
+
+// noteError reports whether the error is an isolated one, after which the subscription reconnects at once.
+func (o *outage) noteError() (isIsolated bool) {
+	now := time.Now()
+	isIsolated = o.since.IsZero() && now.Sub(o.lastError) >= resubscribePause
+	o.since = cmp.Or(o.since, now)
+	o.lastError = now
+	return isIsolated
+}
+
 // deliveries yields what the server sends, until ctx ends or the client is closed.
 func (s subscription) deliveries(ctx context.Context) iter.Seq[delivery] {
 	return func(yield func(delivery) bool) {
-		var failingSince time.Time
-		for ctx.Err() == nil && s.receive(ctx, yield, &failingSince) {
-			// No connection is open during the pause: a reply that waited on one would later pass for a sign of life.
-			if !failingSince.IsZero() && s.awaitRedial(ctx, time.Since(failingSince)) != nil {
-				return
+		var o outage
+		for ctx.Err() == nil && s.receive(ctx, yield, &o) {
+			// No connection is open during a pause: a reply that waited on one would later pass for a sign of life.
+			for ; o.pausesDue > 0; o.pausesDue-- {
+				if s.awaitRedial(ctx, time.Since(o.since)) != nil {
+					return
+				}
 			}
 		}
 	}
 }
 
-// receive reads one PubSub, which reconnects by itself after the first error that it notices.
-// It reports whether another PubSub is to take over. failingSince is zero while the server replies.
-func (s subscription) receive(ctx context.Context, yield func(delivery) bool, failingSince *time.Time) bool {
+// receive reads one PubSub, which reconnects by itself after an isolated error.
+// It reports whether another PubSub is to take over.
+func (s subscription) receive(ctx context.Context, yield func(delivery) bool, o *outage) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	sub := s.server.Subscribe(ctx) // connects with the first channel, below
 	x := exchange{replied: make(chan struct{}, 1)}
@@ -80,7 +98,8 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, fa
 	})
 	x.requested.Store(true)
 	if err := sub.Subscribe(ctx, s.channel); err != nil {
-		*failingSince = cmp.Or(*failingSince, time.Now())
+		o.noteError()
+		o.pausesDue = 1
 		return !isClientClosed(err)
 	}
 	helpers.Go(func() {
@@ -108,17 +127,17 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, fa
 			if ctx.Err() != nil || isClientClosed(err) {
 				return ctx.Err() != nil
 			}
-			isFirstError := failingSince.IsZero()
-			*failingSince = cmp.Or(*failingSince, time.Now())
+			isIsolated := o.noteError()
 			// The monitor repeats a rejected request on the same connection.
 			isRejectedRequest := refusal && x.requested.Swap(false)
-			if isFirstError || isRejectedRequest {
+			if isIsolated || isRejectedRequest {
 				continue
 			}
-			return true
+			o.pausesDue = 2 // go-redis has already tried to replace a broken connection
+			return !x.subscribed.Load() || yield(delivery{})
 		}
 
-		*failingSince = time.Time{}
+		o.since = time.Time{}
 		var d delivery
 		switch got := got.(type) {
 		case *redis.Subscription:
