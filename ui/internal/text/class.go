@@ -3,6 +3,8 @@ package text
 import (
 	"unicode"
 	"unicode/utf8"
+
+	"golang.org/x/text/unicode/rangetable"
 )
 
 // maxMarks bounds the marks on one letter: four are enough for pointed Hebrew
@@ -18,6 +20,10 @@ const (
 	syllableFirst, syllableLast = 0xAC00, 0xD7A3
 	syllablesPerVowel           = 28
 )
+
+// established has the characters that terminals can be expected to know, whatever Go's own tables have.
+// tmux drops one that it does not know, so that two keys would look the same.
+var established = rangetable.Assigned("15.0.0")
 
 // troublesome lists printable characters that are escaped nevertheless. Each
 // row is invisible, or joins its neighbours in a way that makes the width of a
@@ -117,7 +123,7 @@ func classify(r rune) class {
 		return vowelJamo
 	case jamoTFirst <= r && r <= jamoTLast:
 		return tailJamo
-	case unicode.Is(troublesome, r):
+	case unicode.Is(troublesome, r), !unicode.Is(established, r):
 		return foreign
 	case unicode.In(r, unicode.L, unicode.N):
 		return letter

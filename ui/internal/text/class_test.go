@@ -173,3 +173,15 @@ func TestHangulOnlyInWholeSyllables(t *testing.T) {
 		}
 	}
 }
+
+func TestCharactersThatTerminalsMayLackAreEscaped(t *testing.T) {
+	for s, want := range map[string]Safe{
+		"face\U0001fae9": `face\U0001fae9`, // Unicode 16
+		"\U0002ebf0":     `\U0002ebf0`,     // 15.1
+		"a\u0897":        `a\u0897`,        // a mark of 16
+	} {
+		if got := Clean(s); got != want {
+			t.Errorf("Clean(%+q) = %+q, want %s", s, got, want)
+		}
+	}
+}

@@ -18,7 +18,7 @@
 //   - format characters: bidirectional controls, zero-width space and joiners,
 //     soft hyphen, tags; line and paragraph separators; every space but U+0020;
 //     fillers and other characters that look like nothing
-//   - code points that are private, unassigned or not characters
+//   - code points that are private, unassigned in Unicode 15.0 or not characters
 //   - spacing and enclosing marks, viramas that fuse two letters, prepended
 //     letters, and marks that have no letter to stand on
 //   - variation selectors, emoji modifiers and regional indicators; so an emoji
