@@ -1,6 +1,7 @@
 package document
 
 import (
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -83,6 +84,20 @@ func TestACompleteSnapshotIsNotReadAsAFirstScan(t *testing.T) {
 		s, err := readSnapshot(strings.NewReader(saved.String()))
 		if err != nil || (s.Scan.Passes > 0) != complete {
 			t.Errorf("complete is %v: %+v, %v", complete, s.Scan, err)
+		}
+	}
+}
+
+func TestEveryCutOfASnapshotIsNamed(t *testing.T) {
+	var whole strings.Builder
+	locks := []*inspect.Lock{{ID: inspect.ID{Key: "a"}, State: inspect.Held}, {ID: inspect.ID{Key: "b"}, State: inspect.Held}}
+	if err := WriteSnapshot(&whole, inspect.Snapshot{At: time.UnixMilli(1772600767089), Locks: locks}); err != nil {
+		t.Fatal(err)
+	}
+	document := strings.TrimSpace(whole.String())
+	for length := strings.Index(document, `"schema"`) + 1; length < len(document); length++ {
+		if _, err := readSnapshot(strings.NewReader(document[:length])); !errors.Is(err, errCut) {
+			t.Fatalf("%s\ngives %v", document[:length], err)
 		}
 	}
 }

@@ -48,7 +48,7 @@ func newWalk(text io.ReaderAt, offset int64) *walk {
 	// encoding/json would replace invalid bytes, and so change a key.
 	valid := transform.NewReader(bufio.NewReaderSize(textfile.From(text, offset), 16<<10), encoding.UTF8Validator)
 	w.room = io.LimitedReader{R: valid, N: valueMost}
-	w.Decoder = json.NewDecoder(&w.room)
+	w.Decoder = json.NewDecoder(textfile.Unfinished(&w.room))
 	return w
 }
 
@@ -171,7 +171,7 @@ func (w *walk) explain(err error) error {
 	switch kind, mistyped := errors.AsType[*json.UnmarshalTypeError](err); {
 	case w.room.N == 0:
 		err = fmt.Errorf("a value is larger than %d MiB", valueMost>>20)
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+	case errors.Is(err, io.ErrUnexpectedEOF):
 		return errCut
 	case errors.Is(err, encoding.ErrInvalidUTF8):
 		err = textfile.ErrEncoding

@@ -14,6 +14,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/agecache"
+	"dlock/inspect/textfile"
 	"dlock/ui/internal/document"
 )
 
@@ -113,7 +114,7 @@ func (r *limitedReader) Read(b []byte) (int, error) {
 // read keeps one lock in memory at a time.
 func (r *Reply) read(body io.Reader) error {
 	in := &limitedReader{Reader: body}
-	decoder := json.NewDecoder(in)
+	decoder := json.NewDecoder(textfile.Unfinished(in))
 	err := r.readHead(decoder)
 	for err == nil && decoder.More() {
 		in.member = 0
@@ -131,7 +132,7 @@ func (r *Reply) read(body io.Reader) error {
 		return err
 	case in.failure != nil && errors.Is(err, in.failure) && !errors.Is(err, gzip.ErrHeader):
 		return ErrCut
-	case len(r.deployments) > 0 && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
+	case len(r.deployments) > 0 && errors.Is(err, io.ErrUnexpectedEOF):
 		return ErrCut
 	}
 	return errInvalid
