@@ -48,7 +48,7 @@ const libraries = {
 
   async errorception([client], name) {
     const url = `redis://127.0.0.1:${client.options.port}`;
-    const own = await require('redis').createClient({ url }).connect();
+    const own = await require('redis4').createClient({ url }).connect();
     const release = await require('redis-lock')(own, 20)(name, ttl);
     const key = `lock.${name}`;
     return { key, token: await client.get(key), release };
