@@ -14,3 +14,5 @@ linters:
     rules:
       - linters: [staticcheck]
         text: as of Redis 7\.0\.0 # what it recommends is missing on servers before that
+      - linters: [staticcheck]
+        text: "^S1005:" # errcheck wants that blank identifier where an error from a channel is dropped

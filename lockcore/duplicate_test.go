@@ -110,9 +110,9 @@ func TestAHandoverOfOneServerIsOneVote(t *testing.T) {
 		t.Fatal(err)
 	}
 	select {
-	case <-refusals:
+	case _ = <-refusals:
 		l.Close()
-		<-result
+		_ = <-result
 	case err := <-result:
 		t.Errorf("the waiter: %v", err)
 	}

@@ -78,7 +78,7 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 				return t.Lines(workers[:min(h-1, len(workers))], nil), fn.OnlyIf(len(workers) >= h, "w shows all")
 			}
 			v.SetHeight(h - 1)
-			rows, cursor := v.List.Visible(workers)
+			rows, cursor := v.Visible(workers)
 			return t.Lines(rows, func(i int) *draw.Line {
 				return sc.NewRow(w, v.Moved && i == cursor, " ")
 			}), v.Position("")

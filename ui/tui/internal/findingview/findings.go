@@ -168,7 +168,7 @@ func (v *View) Resize(l screen.Layout) {
 	v.SetHeight(max(1, l.Body()-l.Chrome()-1-footHeight(l)))
 }
 
-func (v *View) selectedRow() (Row, bool) { return v.List.Current(v.rows) }
+func (v *View) selectedRow() (Row, bool) { return v.Current(v.rows) }
 
 // checkMark precedes the findings that the header counts.
 const checkMark text.Safe = "!"
@@ -208,7 +208,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	h := sc.Layout.Body()
 	w := sc.Layout.Inner()
 	t := screen.NewTable(sc, v.columns(sc))
-	rows, cursor := v.List.Visible(v.rows)
+	rows, cursor := v.Visible(v.rows)
 	content := t.Fit(rows).Lines(rows, sc.CursorAt(cursor))
 	if len(v.rows) == 0 {
 		content = append(content, sc.Paragraph(w, v.nothing(sc))...)

@@ -86,7 +86,7 @@ func (v *View) listed(s *inspect.Snapshot) []inspect.NodeStatus {
 
 // SelectedNode is the node under the cursor.
 func (v *View) SelectedNode(s *inspect.Snapshot) (inspect.NodeStatus, bool) {
-	return v.List.Current(v.listed(s))
+	return v.Current(v.listed(s))
 }
 
 func (v *View) Render(sc *screen.Context) []string {
@@ -285,7 +285,7 @@ func (v *View) table(sc *screen.Context, w int) []string {
 	rows = filter.Keep(v.Filter, rows, func(t *filter.Term, n *nodeRow) bool { return matchNode(t, n.NodeStatus) })
 	t := screen.NewTable(sc, nodeColumns(sc, w))
 	t.Apart = true
-	shown, cursor := v.List.Visible(rows)
+	shown, cursor := v.Visible(rows)
 	return t.Fit(rows).Lines(shown, sc.CursorAt(cursor))
 }
 
