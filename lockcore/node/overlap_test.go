@@ -14,6 +14,10 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
+// teardown is how long a canceled dial takes to return. Without it, the scheduler would decide whether
+// a dial that is abandoned and one that begins at the same instant are both in flight.
+const teardown = time.Microsecond
+
 // droppingLink drops the first packet of each dial until back, and never repeats one.
 type droppingLink struct {
 	back      time.Time
@@ -42,6 +46,7 @@ func (l *droppingLink) dial(ctx context.Context, network, addr string) (net.Conn
 	case <-reply:
 		httptrace.ContextClientTrace(ctx).ConnectDone(network, addr, nil)
 	case <-ctx.Done():
+		time.Sleep(teardown)
 	}
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -86,7 +91,7 @@ func TestDialsOverlapUntilOneConnects(t *testing.T) {
 			}
 			_, err := dialingNode(o).dialOverlapping(t.Context(), &redis.Options{Dialer: link.dial}, func() bool { return !c.isCalm })
 			connected := time.Since(began) - 2*c.roundTrip
-			synctest.Wait()
+			synctest.Sleep(teardown)
 
 			if link.most != c.mostInFlight || link.inFlight != 0 {
 				t.Errorf("%s: at most %d dials in flight, and %d are left", name, link.most, link.inFlight)
@@ -120,7 +125,7 @@ func TestOnlyOneDialAsksTheSentinelsAtATime(t *testing.T) {
 			n.topology = Sentinel
 			_, err := n.dialOverlapping(t.Context(), &redis.Options{Dialer: dial}, always)
 			connected := time.Since(began) - 2*link.roundTrip
-			synctest.Sleep(lookup) // for the other lookups, which heed no context
+			synctest.Sleep(lookup + teardown) // for the other lookups, which heed no context
 
 			if err != nil || connected != want || sentinels.most != 1 {
 				t.Errorf("lookups of %v: %v, connected after %v, at most %d at a time", lookup, err, connected, sentinels.most)
