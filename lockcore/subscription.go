@@ -107,7 +107,7 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, o 
 		s.monitor(ctx, sub, &x)
 	})
 
-	for {
+	for isRedialing := false; ; {
 		var got any
 		err := node.CatchHugeReply(func() (err error) {
 			got, err = sub.Receive(ctx)
@@ -131,13 +131,18 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, o 
 			// The monitor repeats a rejected request on the same connection.
 			isRejectedRequest := refusal && x.requested.Swap(false)
 			if isIsolated || isRejectedRequest {
+				isRedialing = !refusal
 				continue
 			}
 			o.pausesDue = 2 // go-redis has already tried to replace a broken connection
+			if isRedialing {
+				o.pausesDue = 1 // as in an ordinary restart, after which waiters need the subscription soon
+			}
 			return !x.subscribed.Load() || yield(delivery{})
 		}
 
 		o.since = time.Time{}
+		isRedialing = false
 		var d delivery
 		switch got := got.(type) {
 		case *redis.Subscription:
