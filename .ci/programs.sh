@@ -193,7 +193,7 @@ stop_postgres() {
   rm -rf "$postgres_data"
 }
 
-# Neither Debian nor conda-forge has etcd 3.6 everywhere, so it is built from its module.
+# Neither Debian nor conda-forge has etcd 3.7, so it is built from its module.
 etcd_folder() { echo "$cache/etcd-$(cat .ci/etcd/{*.go,go.mod,go.sum} | git hash-object --stdin)"; }
 build_etcd() { cached "$(etcd_folder)" compile_etcd; }
 compile_etcd() { go -C .ci/etcd build -buildvcs=false -ldflags='-s -w' -o "$1/etcd" .; }

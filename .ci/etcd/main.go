@@ -1,4 +1,4 @@
-// Command etcd is the server of etcd 3.6, for the tests. Debian has an older version.
+// Command etcd is the server of etcd 3.7, for the tests. Debian has an older version.
 package main
 
 import (

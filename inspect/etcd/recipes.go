@@ -1,9 +1,6 @@
 package etcd
 
 import (
-	"bytes"
-	"cmp"
-	"math"
 	"path"
 	"strconv"
 	"strings"
@@ -68,24 +65,6 @@ func queued(name, id string, kv consensus.KV) (d dialect.Decoded, ok bool) {
 	}
 	kind := recipe.Kind(name) // service registries write such keys too
 	return recipe.Unnamed(kind), kind != ""
-}
-
-// withGuessedLease returns a key with the lease that its name suggests, or with any lease.
-// From version 3.7 on, etcd lists keys without their leases.
-func withGuessedLease(kv consensus.KV) consensus.KV {
-	if kv.Lease != 0 {
-		return kv
-	}
-
-	const decimalDigits = 14 // of a lease that etcd has chosen, at least
-	id := kv.Key[bytes.LastIndexByte(kv.Key, '/')+1:]
-	if looksLikeLeaseID(string(id)) {
-		kv.Lease, _ = strconv.ParseInt(string(id), 16, 64)
-	} else if len(id) >= decimalDigits {
-		kv.Lease, _ = strconv.ParseInt(string(id), 10, 64)
-	}
-	kv.Lease = cmp.Or(kv.Lease, math.MaxInt64)
-	return kv
 }
 
 // looksLikeLeaseID reports whether id has the form of a lease that etcd has chosen, in hex.
