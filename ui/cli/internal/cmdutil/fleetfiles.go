@@ -78,7 +78,7 @@ func (f *Factory) SplitRecording(name string) error {
 		}
 		f.split(names)
 	case info.Mode().IsRegular() && record.IsOther(name):
-		return openError(f.openSaved(name))
+		return openError(name, f.openSaved(name))
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func (f *Factory) openRecordingWith(c *cobra.Command, name string, withLocks boo
 	f.readsRecording = true
 	switch {
 	case c.Flags().Changed("node"):
-		return nil, exit.Usagef("--node cannot be used with a recording")
+		return nil, exit.Usagef("--node cannot be used with a recording or a saved list")
 	case f.saved != nil:
 		r, err = f.savedRecording(withLocks)
 	default:
@@ -68,7 +68,7 @@ func (f *Factory) openRecordingWith(c *cobra.Command, name string, withLocks boo
 		})
 	}
 	if err != nil {
-		return nil, openError(err)
+		return nil, openError(f.recordingIn(name), err)
 	}
 	if r.CutOff() {
 		f.Warnf("the recording is truncated; its last, incomplete snapshot was skipped")
@@ -119,13 +119,13 @@ func (f *Factory) OpenFrom(c *cobra.Command, o *FromOptions, globs []string) (*C
 	written, err := r.At(then.index)
 	if err != nil {
 		r.Close()
-		return nil, exit.Errorf(exit.Failure, "cannot read the recording: %s", err)
+		return nil, exit.Errorf(exit.Failure, "cannot read %s: %s", o.File, err)
 	}
 
 	if f.saved != nil {
 		r.Close()
 		o.damaged = f.saved.Lost > 0 // the times of the unreadable snapshots are unknown
-		saved := &savedInspector{then, f.saved.Looks[f.Deployment][then.index], f.Settings.Look.LookMost}
+		saved := &savedInspector{then, o.File, f.saved.Looks[f.Deployment][then.index], f.Settings.Look.LookMost}
 		saved.snapshot.OmitsReleased = !c.Flags().Changed("fail-on") && !c.Flags().Changed("only")
 		return &Connection{Inspector: f.muting(f.restating(saved, saved.snapshot.Head, then.match)), Close: func() {}}, nil
 	}

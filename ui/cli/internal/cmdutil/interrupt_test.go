@@ -20,7 +20,7 @@ func TestAnInterruptDoesNotWaitForAFile(t *testing.T) {
 		<-finish
 		return file, nil
 	})
-	if !errors.Is(openError(err), context.Canceled) {
+	if !errors.Is(openError("saved.json", err), context.Canceled) {
 		t.Errorf("got %v, want the interrupt", err)
 	}
 	close(finish)

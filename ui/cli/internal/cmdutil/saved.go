@@ -15,6 +15,7 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 // openSaved opens a file with what ls -o json has printed, for as long as the program runs.
@@ -65,6 +66,7 @@ func (f *Factory) IsSavedAsOther(key string) bool { return f.savedOthers[key] }
 // savedInspector reads one saved document, and keeps only the requested locks.
 type savedInspector struct {
 	*replayInspector
+	file     string
 	snapshot document.SavedLook
 	most     int // see inspect.Config.LookMost
 }
@@ -106,17 +108,20 @@ func (i *savedInspector) Stream(
 		return cmp.Or(ended, ctx.Err())
 	})
 	if err != nil {
-		return s, cmp.Or(ended, openError(err))
+		return s, cmp.Or(ended, openError(i.file, err))
 	}
 	return s, emit(s.At, lot)
 }
 
 // openError returns the command's error for a file that cannot be opened, nil for nil.
-func openError(err error) error {
+func openError(name string, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
-	return exit.Usagef("cannot open the recording: %s", err)
+	if text.HasCredentials(name) {
+		name = "the file"
+	}
+	return exit.Usagef("cannot open %s: %s", name, err)
 }
 
 func (i *savedInspector) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) {
@@ -129,5 +134,5 @@ func (i *savedInspector) Get(_ context.Context, keys ...string) (inspect.Snapsho
 		_, found := slices.BinarySearch(sorted, key)
 		return found
 	})
-	return asChosen(record.Only(s.WithNamesOf(keys), keys)), openError(err)
+	return asChosen(record.Only(s.WithNamesOf(keys), keys)), openError(i.file, err)
 }
