@@ -100,13 +100,9 @@ func printConfig(p *cmdutil.Factory, c settings.Listing) error {
 		}
 	}
 	pg.Table(t)
-	if len(c.Unused) > 0 {
-		var keys []string
-		for _, u := range c.Unused {
-			keys = append(keys, u.Key+" ("+u.Where+")")
-		}
+	for _, sentence := range settings.DescribeUnused(c.Unused) {
 		pg.Line("")
-		pg.Paragraph(0, text.Escaped("not used: "+strings.Join(keys, ", ")+", because "+c.Unused[0].Why))
+		pg.Paragraph(0, text.Escaped(sentence))
 	}
 	if m := c.Muted; m != nil {
 		pg.Line("")

@@ -86,7 +86,8 @@ func TestFaultsOfAConfigFile(t *testing.T) {
 		{"no TOML", "[profile.p]\nnodes = redis://h\n", []string{":2: invalid TOML"}},
 		{"twice", "[profile.p]\ndb = 1\ndb = 2\n", []string{"duplicate key"}},
 		{"unknown at the top", "# a comment\n\nprofiles = 1\n", []string{":3: unknown key", "default_profile"}},
-		{"a table at the top", "[profiles.p]\ndb = 1\n", []string{":1: unknown key"}},
+		{"a table at the top", "[profiles.p]\ndb = 1\n", []string{":1: unknown key profiles;", "[profile.NAME]"}},
+		{"a value for a key", "hunter22 = 1\n", []string{":1: unknown key;"}},
 		{"default of another type", "default_profile = 1\n", []string{":1: default_profile must be a quoted string"}},
 		{"profile is no table", "profile = 1\n", []string{":1: each profile must be a table", "[profile.NAME]"}},
 		{"a profile is no table", "[profile]\np = 1\n", []string{":2: a profile must be a table"}},
@@ -95,7 +96,7 @@ func TestFaultsOfAConfigFile(t *testing.T) {
 		{"unknown key", "[profile.p]\nnode = [\"redis://h\"]\n", []string{":2: unknown profile key; did you mean nodes?"}},
 		{"far from any key", "[profile.p]\nfrobnication = 1\n", []string{":2: unknown profile key; valid keys: nodes, db,"}},
 		{"a password", "[profile.p]\npassword = \"hunter22\"\n", []string{":2: password is not allowed in this file", "password_file or password_env"}},
-		{"a list wanted", "[profile.p]\n\nnodes = \"redis://h\"\n", []string{":3: nodes must be a list"}},
+		{"a list wanted", "[profile.p]\n\nnodes = \"redis://h\"\n", []string{":3: nodes must be a list of URLs", "redis://host1"}},
 		{"a list of numbers", "[profile.p]\nmatch = [1]\n", []string{":2: match must be a list of strings"}},
 		{"an empty list", "[profile.p]\nmatch = []\n", []string{":2: match must be a list of strings"}},
 		{"a table", "[profile.p]\nnodes = {a = \"b\"}\n", []string{":2: nodes must be a list"}},
@@ -281,6 +282,16 @@ func TestExampleInTheDocs(t *testing.T) {
 		_, all := inForce(t, harness.Invocation{Args: []string{"--config", harness.WriteConfig(t, example), "--profile", profile}, Env: []string{env}})
 		if all["node"].From != settings.FromProfile {
 			t.Errorf("%s: the nodes come from %s", profile, all["node"].From)
+		}
+	}
+}
+
+func TestOnlyConfigAndDoctorReportAKeyThatChangesNothing(t *testing.T) {
+	file := harness.WriteConfig(t, "[profile.p]\nnodes = ['redis://h']\ndefault_profile = 'p'\n")
+	for command, isReported := range map[string]bool{"config": true, "doctor": true, "ls": false} {
+		e := harness.Invocation{Args: []string{command, "--profile", "p", "--config", file}, Fake: watched()}.Run(t)
+		if e.Code == exit.Usage || strings.Contains(e.Out+e.Err, "not used: default_profile") != isReported {
+			t.Errorf("%s exits with %d:\n%s%s", command, e.Code, e.Out, e.Err)
 		}
 	}
 }

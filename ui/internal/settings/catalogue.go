@@ -34,7 +34,7 @@ const (
 // catalogue lists all settings but the passwords, which no flag takes: other
 // users of the machine can read command lines.
 var catalogue = []setting{
-	{flag: "node", key: "nodes", kind: listValue, reach: reaching},
+	{flag: "node", key: keyNodes, kind: listValue, reach: reaching},
 	{flag: "db", variable: "DLOCK_DB", key: "db", kind: numberValue, reach: reaching},
 	{flag: "user", variable: "DLOCK_USER", key: "user", reach: reaching},
 	{flag: "sentinel-user", variable: "DLOCK_SENTINEL_USER", key: "sentinel_user", reach: reaching},
@@ -72,6 +72,8 @@ var catalogue = []setting{
 	{flag: "debug", variable: "DLOCK_DEBUG", reach: looking},
 }
 
+const keyNodes = "nodes"
+
 // The keys of a profile that no flag stands for.
 const (
 	keyLocks                = "locks"
@@ -105,17 +107,30 @@ func profileKeys() []string {
 	return slices.Concat(keys, profileGlobs, profileTexts)
 }
 
-// profileKind is what a profile's key takes, if there is such a key.
-func profileKind(key string) (kind valueKind, known bool) {
+// profileSetting describes a profile's key, if there is such a key.
+func profileSetting(key string) (one setting, known bool) {
 	for _, s := range catalogue {
 		if s.key == key && key != "" {
-			return s.kind, true
+			return s, true
 		}
 	}
 	if slices.Contains(profileGlobs, key) {
-		return listValue, true
+		return setting{key: key, kind: listValue, reach: looking}, true
 	}
-	return textValue, slices.Contains(profileTexts, key)
+	return setting{key: key, kind: textValue, reach: reaching}, slices.Contains(profileTexts, key)
+}
+
+func isProfileKey(key string) bool {
+	_, known := profileSetting(key)
+	return known
+}
+
+// takes says which values a profile's key accepts.
+func (s setting) takes() string {
+	if s.key == keyNodes {
+		return `must be a list of URLs, for example ["redis://host1:6379", "redis://host2:6379"]`
+	}
+	return s.kind.takes()
 }
 
 type valueKind int

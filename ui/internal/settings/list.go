@@ -45,6 +45,19 @@ type Unused struct {
 	Why   string `json:"why"`
 }
 
+// DescribeUnused returns one sentence for each run of keys that have the same reason.
+func DescribeUnused(all []Unused) (sentences []string) {
+	var keys []string
+	for n, u := range all {
+		keys = append(keys, u.Key+" ("+u.Where+")")
+		if n == len(all)-1 || all[n+1].Why != u.Why {
+			sentences = append(sentences, "not used: "+strings.Join(keys, ", ")+", because "+u.Why)
+			keys = nil
+		}
+	}
+	return sentences
+}
+
 // List describes the settings in force. No secret is part of it.
 func (s *Settings) List() Listing {
 	c := Listing{Schema: document.Schema, Profile: document.Text(s.profile), Settings: []Listed{}, Unused: []Unused{}}
@@ -125,6 +138,7 @@ func (s *Settings) List() Listing {
 				", and a profile's connection settings apply only to its own nodes",
 		})
 	}
+	c.Unused = append(c.Unused, s.Misplaced()...)
 	return c
 }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"dlock/ui/internal/option"
+	"dlock/ui/internal/text"
 )
 
 const maxConfigFile = 1 << 20
@@ -25,6 +26,8 @@ type configFile struct {
 	open   bool // world-writable
 	root   map[string]any
 	lines  map[string]int // by the path of a key, see pathOf
+	// misplaced are not in root.
+	misplaced []misplacedKey
 }
 
 // entry is one key of a profile with its value as texts: one text, or several for a
@@ -130,10 +133,15 @@ func (s *Settings) readConfig() (*configFile, error) {
 	if file.root, file.lines, line, err = parseTOML(data); err != nil {
 		return nil, fmt.Errorf("%s: %s", file.at(line), err)
 	}
+	file.takeMisplaced(nil, file.root)
 	return file, nil
 }
 
-const keyDefaultProfile = "default_profile"
+// The keys at the top of the file.
+const (
+	keyDefaultProfile = "default_profile"
+	keyProfile        = "profile"
+)
 
 // check rejects settings that do not belong in the file.
 func (f *configFile) check() error {
@@ -145,16 +153,27 @@ func (f *configFile) check() error {
 			if _, ok := value.(string); !ok {
 				return fmt.Errorf("%s: %s %s", at, key, textValue.takes())
 			}
-		case "profile":
+		case keyProfile:
 			if _, ok := value.(map[string]any); !ok {
 				return fmt.Errorf("%s: each profile must be a table, written [profile.NAME]", at)
 			}
 		default:
-			return fmt.Errorf("%s: unknown key; the only key allowed outside [profile.NAME] is %s",
-				at, keyDefaultProfile)
+			return fmt.Errorf("%s: %s; a profile begins with [profile.NAME], and the only key above the profiles is %s",
+				at, unknownTopKey(key, value), keyDefaultProfile)
 		}
 	}
 	return nil
+}
+
+// unknownTopKey names a heading or a misspelt key. Any other key may be what should have been a value, such as a password.
+func unknownTopKey(key string, value any) string {
+	_, isTable := value.(map[string]any)
+	_, isArray := value.([]any)
+	isMisspelt := option.Nearest(key, []string{keyProfile, keyDefaultProfile}) != ""
+	if isTable || isArray || isMisspelt {
+		return "unknown key " + string(text.Argument(key))
+	}
+	return "unknown key"
 }
 
 // inOrder lists a table's keys in the order of their lines, so that errors are reported in file order.
@@ -166,13 +185,13 @@ func (f *configFile) inOrder(under []string, table map[string]any) []string {
 }
 
 func (f *configFile) names() []string {
-	all, _ := f.root["profile"].(map[string]any)
-	return f.inOrder([]string{"profile"}, all)
+	all, _ := f.root[keyProfile].(map[string]any)
+	return f.inOrder([]string{keyProfile}, all)
 }
 
 // profile takes a profile out of the file. by says who asks for it.
 func (f *configFile) profile(name, by string) (map[string]entry, error) {
-	all, _ := f.root["profile"].(map[string]any)
+	all, _ := f.root[keyProfile].(map[string]any)
 	value, ok := all[name]
 	if !ok {
 		if len(all) == 0 {
@@ -183,17 +202,17 @@ func (f *configFile) profile(name, by string) (map[string]entry, error) {
 	table, ok := value.(map[string]any)
 	if !ok {
 		return nil, fmt.Errorf("%s: a profile must be a table, written [profile.NAME]",
-			f.at(f.lines[pathOf("profile", name)]))
+			f.at(f.lines[pathOf(keyProfile, name)]))
 	}
 
 	p := make(map[string]entry)
-	for _, key := range f.inOrder([]string{"profile", name}, table) {
-		line := f.lines[pathOf("profile", name, key)]
-		kind, known := profileKind(key)
+	for _, key := range f.inOrder([]string{keyProfile, name}, table) {
+		line := f.lines[pathOf(keyProfile, name, key)]
+		one, known := profileSetting(key)
 		if !known {
 			return nil, fmt.Errorf("%s: %s", f.at(line), unknownKey(key))
 		}
-		if kind == tableValue {
+		if one.kind == tableValue {
 			claims, err := f.claimsOf(name, key, table[key])
 			if err != nil {
 				return nil, err
@@ -201,9 +220,9 @@ func (f *configFile) profile(name, by string) (map[string]entry, error) {
 			p[key] = entry{key: key, claims: claims, from: Origin{FromProfile, f.at(line)}}
 			continue
 		}
-		values, ok := textsOf(kind, table[key])
+		values, ok := textsOf(one.kind, table[key])
 		if !ok {
-			return nil, fmt.Errorf("%s: %s %s", f.at(line), key, kind.takes())
+			return nil, fmt.Errorf("%s: %s %s", f.at(line), key, one.takes())
 		}
 		p[key] = entry{key: key, values: values, from: Origin{FromProfile, f.at(line)}}
 	}

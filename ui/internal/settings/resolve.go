@@ -26,6 +26,9 @@ func (s *Settings) Resolve(ownNodes bool) error {
 	if err := s.resolveNodes(); err != nil {
 		return err
 	}
+	if err := s.checkMisplaced(); err != nil {
+		return err
+	}
 	for _, one := range catalogue {
 		if one.flag == "node" {
 			continue

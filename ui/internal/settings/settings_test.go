@@ -205,6 +205,7 @@ func FuzzConfigFile(f *testing.F) {
 			return
 		}
 		file := &configFile{name: "f", root: root, lines: lines}
+		file.takeMisplaced(nil, root)
 		for _, name := range file.names() {
 			p, err := file.profile(name, "test")
 			for _, e := range p {

@@ -32,10 +32,9 @@ var errUnquotedGlob = errors.New(`put the glob in double quotes, or in 'single q
 // hasUnquotedGlob reports whether a line that is not TOML has a statement whose glob needs quotes. table is the path
 // of the heading above it.
 func hasUnquotedGlob(table []string, line string) bool {
-	isOfStatements := func(key string) bool { return key == keyMaxHold || key == keyLeaders }
 	first := regexp.MustCompile(`\w*`).FindString(strings.TrimSpace(line))
-	isUnderHeading := len(table) > 2 && isOfStatements(table[len(table)-1])
-	if !isUnderHeading && !isOfStatements(first) {
+	isUnderHeading := len(table) > 2 && isStatementTable(table[len(table)-1])
+	if !isUnderHeading && !isStatementTable(first) {
 		return false
 	}
 	unquoted := regexp.MustCompile(`"(\\.|[^"\\])*"|'[^']*'`).ReplaceAllString(line, "")
@@ -59,12 +58,7 @@ func (f *configFile) claimsOf(profile, key string, value any) (claims []claim, e
 	}
 	for _, glob := range f.inOrder(under, table) {
 		where := f.at(f.lines[pathOf("profile", profile, key, glob)])
-		_, isSetting := profileKind(glob)
-		_, isNested := table[glob].(map[string]any)
-		switch {
-		case isSetting:
-			return nil, fmt.Errorf("%s: %s is a setting of the profile; move it above the heading of %s", where, glob, key)
-		case isNested:
+		if _, isNested := table[glob].(map[string]any); isNested {
 			return nil, fmt.Errorf("%s: %w", where, errUnquotedGlob)
 		}
 		claims = append(claims, claim{glob, fmt.Sprint(table[glob]), where + ": " + key})

@@ -60,7 +60,7 @@ func TestABadStatementNamesItsLineAndNoValue(t *testing.T) {
 		{table: "[profile.p.max_hold]\n\"lock:a\" = \"0s\"\n", want: ":5: max_hold: the time must have a unit and be at least 1s"},
 		{table: "[profile.p.max_hold]\n\"\" = \"1m\"\n", want: ":5: max_hold: the glob is empty"},
 		{table: "[profile.p.max_hold]\napp.nightly = \"1m\"\n", want: ":5: put the glob in double quotes"},
-		{table: "[profile.p.max_hold]\ntimeout = \"2s\"\n", want: ":5: timeout is a setting of the profile; move it above"},
+		{table: "[profile.p.max_hold]\ntimeout = \"2s\"\n", want: ":5: timeout has no effect there: it is a setting of the profile; move it above"},
 		{table: "[profile.p.max_hold]\nurl = \"http://u:secret@h\"\n", want: ":5: max_hold: the time must"},
 		{table: "[profile.p.leaders]\n\"lock:a\" = true\n", want: ":5: leaders: the number of leaders must be an integer"},
 		{table: "[profile.p.leaders]\n\"lock:a\" = -1\n", want: ":5: leaders: the number of leaders must be an integer"},
