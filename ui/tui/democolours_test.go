@@ -2,7 +2,6 @@ package tui
 
 import (
 	"regexp"
-	"strings"
 	"testing"
 
 	"dlock/ui/internal/draw"
@@ -10,32 +9,28 @@ import (
 )
 
 func TestAWorkerLooksTheSameEverywhere(t *testing.T) {
-	s, _ := demoScreen(t, 80, 24, demoWell())
-	s.mustShow("  worker-4", "●●●●●", "w4━━━")
-
-	s = newScreen(t, 80, 24, coloured, Config{Lab: &fakeLab{status: demoWell()}})
-	s.tick()
+	s := colouredDemo(t, demoWell())
+	const colour = `(\x1b\[[\d;]+m)`
 	colours := make(map[string]bool)
 	for _, n := range []string{"1", "2", "4", "5", "10"} {
-		row := regexp.MustCompile(`(\x1b\[[\d;]+m)worker-` + n + `\b.*?(\x1b\[[\d;]+m)●●●●●`).FindStringSubmatch(s.view())
-		if row == nil || row[1] != row[2] || colours[row[1]] {
-			t.Fatalf("worker-%s has no colour of its own in name and votes: %q", n, row)
+		row := regexp.MustCompile(`HELD.*` + colour + `worker-` + n + `\b`).FindStringSubmatch(s.view())
+		if row == nil || colours[row[1]] {
+			t.Fatalf("worker-%s has no colour of its own: %q", n, row)
 		}
 		colours[row[1]] = true
-		s.mustShow(row[1] + "w" + n + "━")
+		inLane := regexp.MustCompile(regexp.QuoteMeta(row[1]) + `[┣━ ]*w(orker-)?` + n + `\b ?━`)
+		if !inLane.MatchString(s.view()) {
+			t.Errorf("worker-%s has another colour in the lanes:\n%s", n, s.view())
+		}
 	}
 }
 
 func TestWithoutAQuorumTheWaitersStandOut(t *testing.T) {
 	s := colouredDemo(t, demoKilled(3))
-	styled := func(st draw.Style, word text.Safe) string {
-		return draw.NewLine(text.Width(word)).Add(st, word).String()
-	}
-	blocked := styled(s.app.styles.Warn, "worker-7 (1.0s)")
+	blocked := draw.NewLine(text.Width("waiting ")).Add(s.app.styles.Warn, "waiting ").String()
+	s.press("5")
 	s.mustShow(blocked)
-	missing := styled(s.app.styles.Weak, "✗✗✗")
-	if !strings.Contains(s.lineWith("search:reindex"), missing) || strings.Contains(s.lineWith("inventory"), missing) {
-		t.Errorf("missing votes must stand out only where a worker waits:\n%s", s.view())
-	}
-	colouredDemo(t, demoKilled(2)).mustNotShow(blocked)
+	s = colouredDemo(t, demoKilled(2))
+	s.press("5")
+	s.mustNotShow(blocked)
 }

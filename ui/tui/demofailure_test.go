@@ -112,7 +112,7 @@ func TestHelpOpensOnEveryDemoScreenBelowItsHeader(t *testing.T) {
 
 func TestTheKeysOfTheDemoWorkInAnExampleFailure(t *testing.T) {
 	for key, want := range map[string]struct{ did, shown string }{
-		"b": {did: "stuck holder", shown: "esc demo"},
+		"b": {did: "stuck holder", shown: "HOLDER"},
 		"n": {did: "sale none false"},
 		"F": {shown: "heal all"},
 		"m": {shown: "Modes"},

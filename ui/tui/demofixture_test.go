@@ -8,6 +8,7 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/demo/store"
+	"dlock/ui/tui/internal/lockview"
 )
 
 // The states of the demo that its screen is tested in.
@@ -120,7 +121,8 @@ func demoWoken(fenced bool) demo.Status {
 func demoScreen(t *testing.T, w, h int, status demo.Status) (*testScreen, *fakeLab) {
 	l := &fakeLab{status: status}
 	s := newScreen(t, w, h, plain, Config{Lab: l})
-	s.load(incident())
+	s.app.locks.Folding = lockview.FoldUnreadable // a free lock then keeps its row
+	s.load(snapshotOf(status))
 	s.tick()
 	return s, l
 }

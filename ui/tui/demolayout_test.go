@@ -62,8 +62,8 @@ type layoutChecker struct {
 var (
 	wordPattern  = regexp.MustCompile(`[A-Za-z]{2,}`)
 	stylePattern = regexp.MustCompile(`\x1b\[[\d;]*m`)
-	// A lane draws a pause, and how it ended, with letters.
-	pausePattern = regexp.MustCompile(`z{2,}(\x00*[LR])?`)
+	// A lane draws a pause, and how it ended, with letters. Two holders may cover the pause.
+	pausePattern = regexp.MustCompile(`(z{2,}|▲)(\x00*[LR])?`)
 	// Cells of different styles that touch, such as a name and a number.
 	touchPattern = regexp.MustCompile(`[\pL\d](\x00)+[\pL\d]`)
 )
@@ -140,7 +140,7 @@ func hasInOrder(view, text string) (found bool) {
 
 func colouredDemo(t *testing.T, status demo.Status) *testScreen {
 	s := newScreen(t, 80, 24, coloured, Config{Title: "demo", Lab: replayingLab{&fakeLab{status: status}, t}})
-	s.load(incident())
+	s.load(snapshotOf(status))
 	s.tick()
 	return s
 }
@@ -180,9 +180,9 @@ func TestDemoLayout(t *testing.T) {
 		}
 		for _, want := range slices.Sorted(maps.Keys(statuses)) { // The order decides the random sizes.
 			s := colouredDemo(t, statuses[want])
+			c.check(s, want)
+			s.press("5")
 			c.check(s, want, "[1] locks")
-			s.press("w")
-			c.check(s)
 		}
 		for _, m := range demo.Scenarios[0].Modes {
 			c.check(colouredDemo(t, demoWith(func(s *demo.Status) { *s = demoPaused(); s.Mode, s.Table[0].Mode = m, m })), string(m))

@@ -27,22 +27,21 @@ func TestDemoExplainsEachPartOfItsLockForEightSeconds(t *testing.T) {
 }
 
 func TestDemoMarksARenewal(t *testing.T) {
-	inTable := regexp.MustCompile(`worker-4 +4.5s renewed`)
 	inLane := regexp.MustCompile(`┫?w4━+┿━*▸`)
 	for name, c := range map[string]struct {
-		worker      string
-		ago         float64
-		table, lane bool
+		worker   string
+		ago      float64
+		isMarked bool
 	}{
-		"a moment ago":       {"worker-4", 0.8, true, true},
-		"earlier":            {"worker-4", 1.5, false, true},
-		"of an earlier hold": {"worker-4", 12, false, false},
-		"of another worker":  {"worker-5", 0.8, false, false},
+		"of this hold":       {"worker-4", 1.5, true},
+		"of an earlier hold": {"worker-4", 12, false},
+		"of another worker":  {"worker-5", 0.8, false},
 	} {
-		s, _ := demoScreen(t, 80, 24, demoWith(func(s *demo.Status) {
+		s, _ := demoScreen(t, 120, 36, demoWith(func(s *demo.Status) {
 			s.Renewals = []demo.Renewal{{Worker: c.worker, Resource: mailLock, At: secondsAgo(c.ago)}}
 		}))
-		if inTable.MatchString(s.view()) != c.table || inLane.MatchString(s.view()) != c.lane {
+		s.press("5")
+		if inLane.MatchString(s.view()) != c.isMarked {
 			t.Errorf("a renewal %s:\n%s", name, s.view())
 		}
 	}

@@ -12,7 +12,7 @@ func TestRunningDemoIsDrawnWithAnyNumberOfMissingNodes(t *testing.T) {
 	faults := labtest.Size([]string{"kill"}, []string{"kill", "pause", "cut", "empty", "slow"})
 	// Each state is drawn after the next of these keys.
 	keys := []struct{ open, close string }{
-		{"", ""}, {"w", "w"}, {"down", "up"}, {"F", "esc"}, {"F k", "esc esc"}, {"m", "esc"}, {"z", "z"},
+		{"", ""}, {"5", "1"}, {"down", "up"}, {"F", "esc"}, {"F k", "esc esc"}, {"m", "esc"}, {"z", "z"},
 	}
 	eachNodeCount(t, func(t *testing.T, s *runningScreen) {
 		states := 0

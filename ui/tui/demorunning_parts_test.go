@@ -157,7 +157,7 @@ func TestRunningStuckLockIsDrawnWhileNodesAreKilled(t *testing.T) {
 		refresh := s.inspectDemo()
 		checkViews := func() {
 			refresh()
-			// These keys show the demo, the locks, the commands for a second terminal, the details and the release.
+			// These keys show the workers, the locks, the commands for a second terminal, the details and the release.
 			for _, keys := range []string{"5", "1", "$", "$ enter", "X"} {
 				s.pressAndPoll(strings.Fields(keys)...)
 				s.checkAllSizes()

@@ -54,7 +54,7 @@ func newTipScreen(s *runningScreen) tipScreen {
 	return tipScreen{s, examples}
 }
 
-// follow presses a tip's keys, checks their effect, and returns to the demo's own screen.
+// follow presses a tip's keys, checks their effect, and returns to the demo's first screen.
 func (s tipScreen) follow(tip shownTip) {
 	s.t.Helper()
 	s.history += fmt.Sprintf(", %q %s", tip.keys, tip.does)
@@ -68,7 +68,8 @@ func (s tipScreen) follow(tip shownTip) {
 	if s.app.menu != nil {
 		s.pressAndPoll("q")
 	}
-	s.pressAndPoll("5")
+	s.app.goTo(s.app.home)
+	s.poll()
 }
 
 // hasWorked reports whether the demo is as a tip has said.
@@ -103,10 +104,11 @@ func (s tipScreen) hasChangedNode(tip shownTip, status demo.Status) bool {
 	if at < 0 {
 		return false
 	}
-	showsQuorum := !strings.Contains(s.view(), "NO QUORUM")
+	reached := slices.DeleteFunc(slices.Clone(voters), func(n lab.Status) bool { return !status.Reaches(n) })
+	hasQuorum := len(reached) > len(voters)/2
 	if strings.HasPrefix(tip.does, "to restore") {
 		regainsQuorum := strings.HasSuffix(tip.does, "regain quorum")
-		return status.Reaches(voters[at]) && (showsQuorum || !regainsQuorum)
+		return status.Reaches(voters[at]) && (hasQuorum || !regainsQuorum)
 	}
 
 	isDown := voters[at].State == lab.Down
@@ -114,7 +116,7 @@ func (s tipScreen) hasChangedNode(tip shownTip, status demo.Status) bool {
 		return isDown
 	}
 	keepsQuorum := !strings.HasSuffix(tip.does, "lose quorum")
-	return isDown && showsQuorum == keepsQuorum
+	return isDown && hasQuorum == keepsQuorum
 }
 
 // followTipTo follows the tip whose text ends in does.
@@ -170,16 +172,18 @@ func (s tipScreen) wouldCancelPause(tip shownTip) bool {
 func TestRunningSaleLosesAndRegainsItsQuorumByItsTips(t *testing.T) {
 	t.Parallel()
 	s := newTipScreen(startDemoScreen(t, 5))
+	refresh := s.inspectDemo()
 	s.pressAndPoll("F", "k", "1")
 	s.pressAndPoll("n")
 	s.pressAndPoll("n")
 	s.followTipTo("to kill another node")
 	s.followTipTo("and lose quorum")
+	refresh()
 	s.mustShow("NO QUORUM", "2 nodes remain, but quorum is 3")
 	s.followTipTo("and regain quorum")
 	s.followTipTo("and lose quorum")
 	s.followTipTo("to heal all faults")
-	s.mustNotShow("NO QUORUM")
+	s.mustNotShow("but quorum is 3")
 
 	if labtest.Quick() {
 		return // the sale takes many seconds, so that it can be watched

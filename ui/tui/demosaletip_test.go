@@ -16,7 +16,7 @@ func TestDemoOffersTheStuckLockFirstAtEverySize(t *testing.T) {
 	}
 }
 
-func TestSaleShowsItsLockWithVotesAndWaiters(t *testing.T) {
+func TestTheLockOfASaleIsOneKeyAway(t *testing.T) {
 	status := demoSale(3)
 	letIn(&status, 4, 0, 0.1, 0.9)
 	for i := range 3 {
@@ -25,9 +25,11 @@ func TestSaleShowsItsLockWithVotesAndWaiters(t *testing.T) {
 	}
 	for _, size := range [][2]int{{80, 24}, {100, 24}, {100, 30}, {120, 36}} {
 		s, _ := demoScreen(t, size[0], size[1], status)
-		s.mustShow("sale:phone:1", "worker-4", "VOTES", "WAITERS", "worker-1", "120 sold: OVERSOLD", "fencing can.", "press n")
+		s.mustShow("3 clients waiting", "120 sold: OVERSOLD", "fencing can.", "press n", "[1] locks")
 		if size[0] == 80 {
 			s.mustShow("●●●●●", "ACCEPTED")
 		}
+		s.press("1")
+		s.mustShow("sale:phone:1", "worker-4", "WAITERS", "w1 w2 w3", "esc demo")
 	}
 }

@@ -12,8 +12,8 @@ func TestTheDemoInAShortPane(t *testing.T) {
 	for _, w := range []int{screen.MinWidth, 80, 160} {
 		for h := screen.MinHeight; h < screen.FullHeight; h++ {
 			s, _ := demoScreen(t, w, h, demoKilled(3))
-			s.mustShow("NO QUORUM", "HOLDER", mailLock, "n3, n4 and n5 are down")
-			s.press("w")
+			s.mustShow("NO QUORUM", "HOLDER", "billing:", "n3, n4 and n5 are down")
+			s.press("5")
 			s.mustShow("STATE", "worker-1")
 			s.press("F")
 			s.mustShow("k  kill")

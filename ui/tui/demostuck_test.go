@@ -12,11 +12,10 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/judge"
 	"dlock/lockcore/testdata/ostest"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 )
 
-// demoStuck has the mail lock of the incident stuck for longer than the demo remembers visits.
+// demoStuck has the mail lock stuck for longer than the demo remembers visits.
 func demoStuck() demo.Status {
 	s := demoWell()
 	for i := range s.Nodes {
@@ -25,32 +24,42 @@ func demoStuck() demo.Status {
 	s.Stuck = demo.StuckLock{
 		Worker: "worker-4", Resource: mailLock, TTL: time.Hour, Injected: secondsAgo(23), Since: secondsAgo(22),
 	}
-	l := fn.Find(incident().Locks, func(l *inspect.Lock) bool { return l.ID.Key == s.Stuck.Key() })
-	s.Stuck.Token = l.Owners[0].Token
+	s.Stuck.Token = workerToken("worker-4")
 	s.Inside = nil
 	s.Workers[3].State = demo.Crashed
 	s.Holds[mailLock] = demo.Hold{Holder: "worker-4", Until: secondsAgo(-3000.9), Votes: allVote(demo.VoteHolder)}
 	return s
 }
 
+// flagStuck gives the screen a snapshot in which the inspector has flagged the stuck lock.
+func (s *testScreen) flagStuck() {
+	snap := snapshotOf(demoStuck())
+	for _, l := range snap.Locks {
+		if l.Resource == mailLock {
+			l.Flags = append(l.Flags, inspect.Stuck)
+		}
+	}
+	s.source.snap = snap
+	s.load(snap)
+}
+
 func TestTheStuckLockIsOneKeyAwayAtEverySize(t *testing.T) {
 	for _, w := range []int{screen.MinWidth, 80, 100, 160} {
 		for _, h := range []int{screen.MinHeight, 10, 12, 15, 16, 20, 24, 36} {
 			s, l := demoScreen(t, w, h, demoWell())
-			s.mustShow("to get a lock stuck", mailLock, "worker-4", "●")
+			s.mustShow("to get a lock stuck", "HELD", "worker-", "●")
 			s.press("b")
 			if len(l.did) != 1 || !strings.HasPrefix(l.did[0], "stuck holder") || s.app.view != viewLocks {
 				t.Fatalf("b did %q, and shows the view %s", l.did, s.app.view.name())
 			}
 
-			l.status = demoStuck()
-			s.tick()
-			s.mustShow("flags a hold after", "esc demo")
+			s.showDemo(l, demoStuck())
+			s.mustShow("flags a hold after", "esc explanation")
 			if s.app.subject().ID.Key != l.status.Stuck.Key() {
 				t.Errorf("%s is selected", s.app.subject().ID.Key)
 			}
-			s.press("esc")
-			s.mustShow("Press X to release it", mailLock, "50m00s", "q quit")
+			s.flagStuck()
+			s.mustShow("Press X to release it", "mail:dige", "50m00s")
 			s.press("X")
 			s.mustShow("Force-release", mailLock)
 		}
@@ -64,6 +73,7 @@ func TestTheCommandsForASecondTerminalCanBePasted(t *testing.T) {
 	}
 	for _, size := range [][2]int{{80, 24}, {100, 24}, {120, 36}, {160, 12}} {
 		s, _ := demoScreen(t, size[0], size[1], demoStuck())
+		s.flagStuck()
 		s.mustShow("$ to use a second terminal")
 		s.mustNotShow("DLOCK_NODES")
 		s.press("$")
@@ -77,9 +87,12 @@ func TestTheCommandsForASecondTerminalCanBePasted(t *testing.T) {
 
 func TestTheGuideFollowsTheQueue(t *testing.T) {
 	s, l := demoScreen(t, 80, 24, demoStuck())
-	s.mustShow("3 waiting.", "w4━━━━━━━━")
-	s.press("down")
-	s.mustShow("Select it")
+	s.flagStuck()
+	s.mustShow("3 waiting.", "━ worker-4, crashed ━")
+	for _, key := range []string{"down", "esc"} {
+		s.press(key)
+		s.mustShow("Select it")
+	}
 
 	l.status.Stuck.Ended = secondsAgo(3) // before worker-6 came
 	l.status.Stuck.Queued = 2
@@ -97,7 +110,7 @@ func TestTheGuideFollowsTheQueue(t *testing.T) {
 }
 
 func TestTheGuideOffersNoReleaseWithoutAQuorum(t *testing.T) {
-	for _, key := range []string{"1", "5"} {
+	for _, key := range []string{"1", "enter"} {
 		s, l := demoScreen(t, 80, 24, demoStuck())
 		s.press(key)
 		for i := range 3 {
@@ -125,16 +138,19 @@ func TestTheGuideSaysHowTheLockEndedAndWhatFollows(t *testing.T) {
 		l.status.Stuck.Expired = c.expired
 		l.status.Stuck.Lost = c.lost
 		s.tick()
-		s.mustShow(c.outcome, c.lesson, "worker-4 restarts now.", "esc demo")
+		s.mustShow(c.outcome, c.lesson, "worker-4 restarts now.", "esc explanation")
+		s.press("esc")
+		s.mustNotShow(c.outcome)
 	}
 }
 
 func TestTheKeysOfTheStuckLockSayWhatTheyNeed(t *testing.T) {
 	s, _ := demoScreen(t, 80, 24, demoWell())
-	s.press("X")
+	s.press("$")
 	s.mustShow("no lock is stuck; press b")
 
-	s = loaded(t, 80, 24, Config{Lab: &fakeLab{status: demoStuck()}, ReadOnly: "--read-only"})
+	s = newScreen(t, 80, 24, plain, Config{Lab: &fakeLab{status: demoStuck()}, ReadOnly: "--read-only"})
+	s.flagStuck()
 	s.tick()
 	s.press("X")
 	s.mustShow("release is disabled", "press H to heal it")
@@ -185,7 +201,7 @@ func TestTheKeysOfTheDemoLeaveAMenuThatDoesNotUseThem(t *testing.T) {
 func TestTheKeysOfTheDemoMeanTheSameOnAllItsScreens(t *testing.T) {
 	for _, way := range []string{"5", "1", "1 g enter", "2", "3", "4", "a"} {
 		for key, want := range map[string]struct{ did, shown string }{
-			"b": {did: "stuck holder", shown: "esc demo"},
+			"b": {did: "stuck holder", shown: "HOLDER"},
 			"n": {did: "sale none false"},
 			"c": {shown: "Example failures"},
 			"4": {shown: "Findings"},
@@ -199,7 +215,7 @@ func TestTheKeysOfTheDemoMeanTheSameOnAllItsScreens(t *testing.T) {
 				t.Errorf("%s after %s did %q, want %q", key, way, l.did, want.did)
 			}
 			s.press("esc")
-			if s.app.view != viewDemo {
+			if s.app.view != viewLocks {
 				t.Errorf("esc after %s %s shows the view %s", way, key, s.app.view.name())
 			}
 		}

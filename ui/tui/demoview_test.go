@@ -38,18 +38,15 @@ func TestDemoKeepsLocksAndNewsAtEverySize(t *testing.T) {
 			for h := screen.MinHeight; h < 56; h += labtest.QuickSize(4, 1) {
 				s.resize(w, h)
 				s.mustShow("worker-4 paused while holding")
-				if h >= 12 {
-					s.mustShow("worker-3", "resumes.")
-				}
 				if h >= screen.FullHeight {
-					s.mustShow("Explanation")
+					s.mustShow("Explanation", "worker-3", "resumes.")
 				}
 				if slices.ContainsFunc(s.lines(), func(l string) bool { return text.AnsiWidth(l) != w }) {
 					t.Fatalf("a line is not %d wide:\n%s", w, s.view())
 				}
 			}
 		}
-		s.press("w")
+		s.press("5")
 	}
 }
 
@@ -65,15 +62,9 @@ func TestDemoSaysWhatHappens(t *testing.T) {
 		"CONTENTION:":                            func(s *demo.Status) { *s = demoKilled(3); s.Mode = demo.Single },
 		"worker-4 crashed while holding":         func(s *demo.Status) { x := &s.Inside[len(s.Inside)-1]; x.Died, x.To = true, t0 },
 		"x was evicted":                          func(s *demo.Status) { s.Events = []demo.Event{{At: t0, Text: "evict x", Fault: "evict", Target: "x"}} },
-		"one writer at a time":                   func(s *demo.Status) { s.Mode, s.Holds = demo.Pessimistic, nil },
-		"worker-4 and 1 more":                    func(s *demo.Status) { *s = demoPaused(); s.Mode, s.Holds = demo.None, nil },
 		"at risk: does not cover evict and wipe": func(s *demo.Status) { s.Table[0].Voided = []string{"evict", "empty"} },
 		"11 of 30 ticks missed":                  func(s *demo.Status) { s.Table[0].Shortfall = "11 of 30 ticks missed" },
-		"◆ = vote for a waiter": func(s *demo.Status) {
-			*s = demoKilled(3)
-			s.Holds[mailLock] = demo.Hold{Votes: allVote(demo.VoteOther)}
-		},
-		"last 5s": func(s *demo.Status) { // more happened than is remembered
+		" -5s ─": func(s *demo.Status) { // more happened than is remembered
 			s.Inside = slices.Repeat([]demo.Visit{{Resource: mailLock, From: secondsAgo(8), To: secondsAgo(8)}}, 2000)
 		},
 		"╍ short or many holds": func(s *demo.Status) {
@@ -101,8 +92,8 @@ func TestDemoNewsStaysUntilReadOrWorseComes(t *testing.T) {
 		{8*time.Second - 1, demoKilled(3), "LOST UPDATE"},
 		{1, demoKilled(3), "No worker can acquire"},
 	} {
-		s.now, l.status = s.now.Add(step.after), step.status
-		s.tick()
+		s.now = s.now.Add(step.after)
+		s.showDemo(l, step.status)
 		s.mustShow(step.want)
 	}
 }
@@ -143,8 +134,8 @@ func TestDemoOfAService(t *testing.T) {
 	status.Mode, status.Leader = demo.Etcd, "e3"
 	status.Members = []lab.Status{{Name: "e1", State: lab.Up}, {Name: "e2", State: lab.Up}, {Name: "e3", State: lab.Up}}
 	s, l := demoScreen(t, 120, 36, status)
-	s.mustShow("6 locks in etcd", "e3 ● leader", "quorum is 2 of 3", "to kill node e3")
-	s.mustNotShow("VOTES", "Redis")
+	s.mustShow("mode etcd", "showing the demo's etcd", "to kill node e3")
+	s.mustNotShow("Redis")
 	s.press("F", "k", "3", "m", "8", "m", "9", "m", "e", "m", "z")
 	if got, want := strings.Join(l.did, ", "), "kill e3, mode pessimistic, mode advisory, mode etcd, mode zookeeper"; got != want {
 		t.Errorf("the keys do %q, want %q", got, want)
@@ -153,28 +144,27 @@ func TestDemoOfAService(t *testing.T) {
 	status.Faults = []demo.ActiveFault{{Name: "cut", Target: "e1"}, {Name: "cut", Target: "e2"}}
 	s, _ = demoScreen(t, 120, 36, status)
 	s.mustShow("still votes")
-	s.mustNotShow("NO QUORUM")
+	s.mustNotShow("no quorum")
 
 	status = demoWell()
 	status.Mode, status.Inside[len(status.Inside)-1].StoppedAt = demo.Advisory, secondsAgo(8)
 	s, _ = demoScreen(t, 120, 36, status)
-	s.mustShow("on disconnect", "Its connection stays open", "external")
+	s.mustShow("Workers", "Its connection stays open")
 }
 
 func TestDemoKeys(t *testing.T) {
 	for _, c := range []struct{ keys, shows, hides string }{
-		{"down down", "> inventory", "> orders"},
-		{"down", "orders:settle:eu-west (last 20s)", "Critical sections"},
-		{"down down up up", "Critical sections", "> orders"},
+		{"down", "enter: details", "Explanation"},
+		{"down esc", "Explanation", "enter: details"},
 		{"/ m a i l enter", "filter: mail", "billing"},
 		{"/ m a i l enter esc", "billing", "filter:"},
 		{"/ F k 1 enter", "No locks match the filter", "kill n1"},
-		{"/ i s : w a i t enter", "search:reindex", "billing"},
-		{"/ s e a r enter enter", "idx-3:991", "Explanation"},
-		{"down down enter", "was free", "idx-3"},
-		{"w", "FENCING TOKEN", "HOLDER"},
-		{"w down down enter", "idx-3:991", "Explanation"},
-		{"w w", "HOLDER", "FENCING TOKEN"},
+		{"w", "search:reindex", "billing"},
+		{"/ s e a r enter enter", "Details: lock:search:reindex", "Explanation"},
+		{"5", "FENCING TOKEN", "HOLDER"},
+		{"5 down down", "> worker-2", "> worker-1 "},
+		{"5 / s t a t e : w a i t enter", "worker-3  waiting", "working"},
+		{"5 esc", "HOLDER", "FENCING TOKEN"},
 	} {
 		s, _ := demoScreen(t, 120, 36, demoWell())
 		s.press(strings.Fields(c.keys)...)
@@ -183,22 +173,11 @@ func TestDemoKeys(t *testing.T) {
 	}
 	s, l := demoScreen(t, 120, 36, demoWell())
 	s.press("Z")
-	l.status = demoKilled(1)
-	s.tick()
-	s.mustNotShow("DOWN")
+	s.showDemo(l, demoKilled(1))
+	s.mustNotShow("DOWN", "n3 is down")
 	s.press("Z")
 	s.tick()
-	s.mustShow("n3 ✗ DOWN")
-}
-
-func TestDemoShowsTheMostWantedLocksAndScrollsToAll(t *testing.T) {
-	status := demoWell()
-	status.Locks = append([]string{"a:1", "a:2", "a:3", "a:4"}, status.Locks...)
-	s, _ := demoScreen(t, 80, 24, status)
-	s.mustShow("6 of 10", "search:reindex")
-	s.mustNotShow("cart:")
-	s.press("G")
-	s.mustShow("> cart:")
+	s.mustShow("n3 ✗ DOWN", "n3 is down")
 }
 
 func TestDemoComparesAllWays(t *testing.T) {
@@ -210,6 +189,7 @@ func TestDemoComparesAllWays(t *testing.T) {
 		all = append(all, fmt.Sprint(701+i))
 	}
 	s, _ := demoScreen(t, 120, 36, status)
+	s.press("5")
 	s.mustShow("> redlock ")
 	seen := ""
 	for range all {
@@ -233,7 +213,7 @@ func TestDemoAnswersBeforeTheWayHasChanged(t *testing.T) {
 		change := s.app.ask(demoview.Action{Mode: demo.Naive})
 		s.now = s.now.Add(time.Minute)
 		s.tick()
-		s.mustShow("Switching to naive", "mode: switching")
+		s.mustShow("Switching to naive", "mode switching")
 		s.press("q")
 		if !s.quit {
 			t.Error("q waits for the change")
@@ -243,21 +223,12 @@ func TestDemoAnswersBeforeTheWayHasChanged(t *testing.T) {
 	}
 }
 
-func TestDemoVotesAreUnknownOnlyWithoutAReply(t *testing.T) {
-	status := demoWell()
-	votes := allVote(demo.VoteFree)
-	votes["n5"] = demo.VoteUnknown
-	status.Holds["inventory:sku:55-0192"] = demo.Hold{Passing: true, Votes: votes}
-	s, _ := demoScreen(t, 80, 24, status)
-	if row := s.lineWith("inventory:sku:55-0192"); !strings.Contains(row, "changing") || !strings.Contains(row, "▒▒▒▒?") {
-		t.Errorf("a lock that changes hands is shown as %q", row)
-	}
-}
-
 func TestModesPanelWaitsForASecondMode(t *testing.T) {
 	s, _ := demoScreen(t, 120, 36, demoWell())
+	s.press("5")
 	s.mustNotShow("Modes")
 	s, _ = demoScreen(t, 120, 36, demoWoken(true))
+	s.press("5")
 	s.mustShow("Modes")
 }
 

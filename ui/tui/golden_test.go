@@ -40,7 +40,7 @@ var scenes = []struct {
 	{name: "targets", lab: true, keys: []string{"F", "l"}},
 	{name: "modes", lab: true, keys: []string{"m", "down"}},
 	{name: "scenarios", lab: true, keys: []string{"s"}},
-	{name: "demo-locks", lab: true, keys: []string{"1"}},
+	{name: "demo-workers", lab: true, keys: []string{"5"}},
 	{name: "tour", tour: true},
 }
 
@@ -79,6 +79,9 @@ func TestScreens(t *testing.T) {
 					snap := incident
 					if sc.snap != nil {
 						snap = sc.snap
+					}
+					if sc.lab {
+						snap = func() inspect.Snapshot { return snapshotOf(demoStatus()) }
 					}
 					s.load(snap())
 					s.tick()

@@ -10,7 +10,7 @@ import (
 const groupScreen group = "THIS SCREEN"
 
 // helpHeadings are in the order of the help.
-var helpHeadings = []group{helpview.CommonKeys, groupDemo, groupTour, groupTime, groupScreen, groupSort, groupLeave, groupMove}
+var helpHeadings = []group{groupDemo, helpview.CommonKeys, groupTour, groupTime, groupScreen, groupSort, groupLeave, groupMove}
 
 // commonKeys names the bindings that the help of the table of locks begins with. Only a replay has "play", and it
 // has no release.

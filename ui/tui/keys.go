@@ -110,6 +110,13 @@ func (m keyMap) named(name string) *binding {
 	return fn.Find(m, func(b *binding) bool { return b.name == name })
 }
 
+func (m keyMap) allKeys() (keys []string) {
+	for _, b := range m {
+		keys = append(keys, b.keys...)
+	}
+	return keys
+}
+
 // withoutKeysOf takes the keys of other bindings away. A binding that has none left can still be typed by its name.
 func (m keyMap) withoutKeysOf(others keyMap) keyMap {
 	for _, b := range m {

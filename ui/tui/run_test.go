@@ -241,7 +241,7 @@ func TestPastePressesNothing(t *testing.T) {
 	for _, p := range []string{"X", "q", "2", "q\n", "?"} {
 		paste(s, p)
 	}
-	if s.quit || s.app.asking() || s.app.help != nil || s.app.view != viewDemo {
+	if s.quit || s.app.asking() || s.app.help != nil || s.app.view != viewLocks {
 		t.Fatal("a paste pressed a key")
 	}
 	s.press("1", "/")

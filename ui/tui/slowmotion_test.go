@@ -102,7 +102,7 @@ func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
 	s.press("a")
 	s.mustShow("Cannot record the attempt: boom")
 	s.press("esc")
-	s.mustShow("Locks and holders")
+	s.mustShow("Explanation")
 }
 
 func TestSlowMotionAnnouncesAVoteOnceItIsCounted(t *testing.T) {

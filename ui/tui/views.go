@@ -52,7 +52,7 @@ var viewTable = []viewSpec{
 	{id: viewNodes, name: "nodes", key: "2", weight: 44, create: func() screen.View { return &nodeview.View{} }},
 	{id: viewEvents, name: "events", key: "3", weight: 43, create: func() screen.View { return eventview.New() }},
 	{id: viewFindings, name: "findings", key: "4", weight: 39, create: func() screen.View { return &findingview.View{} }},
-	{id: viewDemo, name: "demo", key: "5", weight: 36, create: func() screen.View { return &demoview.View{} }},
+	{id: viewDemo, name: "demo", key: "5", weight: 59, create: func() screen.View { return &demoview.View{} }},
 	{id: viewTour, name: "tour", key: "5", weight: 36, create: func() screen.View { return &demoview.Tour{} }},
 	{id: viewSlowMotion, name: "slow-motion", create: func() screen.View { return &demoview.SlowMotion{} }},
 }
@@ -124,11 +124,15 @@ func newViewSet(create func(viewSpec) screen.View) viewSet {
 
 // cloneViews makes a shallow copy of each view, which can be resized and drawn outside the loop.
 func (vs *viewSet) cloneViews() viewSet {
-	return newViewSet(func(s viewSpec) screen.View {
+	clone := newViewSet(func(s viewSpec) screen.View {
 		c := s.create()
 		reflect.ValueOf(c).Elem().Set(reflect.ValueOf(vs.views[s.id]).Elem())
 		return c
 	})
+	if clone.locks.Narrator != nil {
+		clone.locks.Narrator = clone.demo
+	}
+	return clone
 }
 
 // pane is the view on the screen.
@@ -226,7 +230,7 @@ func (a *App) back() cmd {
 	case a.zoom:
 		a.toggleZoom()
 	case a.view == a.home && a.view == viewLocks && !a.locks.NothingChosen():
-		a.locks.ClearChoice()
+		a.clearChoice()
 	case a.view == a.home && a.fleet != nil && a.fleet.alone:
 		a.fleet.alone = false
 	case a.returnsToDemo():
@@ -245,11 +249,11 @@ func (a *App) back() cmd {
 func (a *App) nothingToUndo() bool {
 	hasMarks := a.view == viewLocks && a.marked() > 0
 	isAtTopLevel := a.view == a.home && !a.returnsToDemo() && !a.showsSale()
-	isAdjusted := a.zoom || a.narrowed() || hasMarks
+	isAdjusted := a.zoom || a.narrowed() || hasMarks || a.hidesExplanation()
 	return isAtTopLevel && !isAdjusted
 }
 
-// backToDemoHint names the demo or the tour if esc returns to it, and is "" otherwise.
+// backToDemoHint names the demo, its explanation or the tour if esc returns to it, and is "" otherwise.
 func (a *App) backToDemoHint() text.Safe {
 	hasMarks := a.view == viewLocks && a.marked() > 0
 	switch {
@@ -257,6 +261,8 @@ func (a *App) backToDemoHint() text.Safe {
 		return ""
 	case a.returnsToDemo(), a.showsSale():
 		return "demo"
+	case a.view == a.home:
+		return fn.OnlyIf(a.hidesExplanation(), "explanation")
 	}
 	return fn.OnlyIf(a.home != viewLocks && a.from == a.home, text.Clean(a.home.name()))
 }

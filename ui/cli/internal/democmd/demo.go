@@ -47,8 +47,8 @@ func (opts options) canShareLocker() bool {
 	return opts.conf.Scenario == "cost" && opts.conf.Faults == "" && !otherMode
 }
 
-const demoHelp = `Start Redis nodes, a database and workers that contend for locks, and show them
-live, or print them if there is no terminal.
+const demoHelp = `Start Redis nodes, a database and workers that contend for locks, and show the
+locks in the live view, or print them if there is no terminal.
 
 The defaults above are those of the scenario contention. The demo stops its
 servers and removes its temporary files when it exits.

@@ -1,0 +1,108 @@
+package demoview
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/lockcore"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/lanes"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/screen"
+)
+
+// This file has what the demo adds to the view of locks, as its [screen.Narrator].
+
+// HasLocks reports whether the view of locks can be the first screen. A sale, and a mode whose locks dlock
+// cannot read, have the workers' view in its place.
+func (v *View) HasLocks() bool {
+	_, hasLocks := Inspected(&v.Latest)
+	return hasLocks && !v.InSale()
+}
+
+// Panel has the explanation, its tips and the results.
+func (v *View) Panel(sc *screen.Context) screen.Panel {
+	servers, _ := Inspected(&v.shown.Status)
+	return screen.Panel{Title: "Explanation", Remark: servers, Lines: func(w, h int) []string {
+		own := forProjector(sc)
+		own.Layout.Width = w
+		own.Layout.Boxed = false
+		if !sc.Layout.Boxed { // a panel that took all free lines would move with each row above it
+			h = min(h, max(sc.Layout.Below-1+sc.SpareLines, v.explanationPanel(own, true).least))
+		}
+		return v.explanationLines(own, h)
+	}}
+}
+
+// explanationLines fills h lines. Where they are few, the results give way first.
+func (v *View) explanationLines(sc *screen.Context, h int) []string {
+	if !v.Known {
+		return []string{sc.MessageLine(sc.Dim, starting)}
+	}
+	for _, withResults := range []bool{true, false} {
+		p := v.explanationPanel(sc, withResults)
+		if p.least <= h {
+			lines, _ := p.draw(h)
+			return lines
+		}
+	}
+	return draw.Fill(v.shortExplanation(sc, h), sc.Layout.Width, h)
+}
+
+// Lanes draws the true critical sections in the place of the polled holds, and after each lane the workers that
+// wait. No node knows those in a mode without a queue, or while the quorum is lost.
+func (v *View) Lanes(keys []string, nodes lanes.Chart, charts []lanes.Chart, o lanes.Options) (text.Safe, lanes.Picture) {
+	m := &v.shown
+	charts = slices.Clone(charts)
+	waiting := make([][]string, len(charts))
+	for i, key := range keys {
+		at := slices.IndexFunc(m.locks, func(l lockRow) bool { return l.hasKey(key) })
+		if at < 0 {
+			continue
+		}
+		charts[i] = m.charts(m.locks[at : at+1])[0]
+		charts[i].Now = nodes.Now
+		waiting[i] = workerNames(m.locks[at].waiting)
+	}
+
+	named := 3
+	span := 15 * time.Second
+	if o.Width >= 100 {
+		named = 5
+		span = 20 * time.Second
+	}
+	o.Width -= len(" w4")*named + len("  +10")
+	o.LabelWidth = chartLabelWidth
+	o.Span = min(span, m.chartSpan())
+	o.Since = time.Time{}
+
+	p := lanes.Strips(nodes, charts, o)
+	p.Axis = lanes.Line{{Text: text.Fit(p.Axis.Text(), o.Width) + "  waiting"}}
+	for i, workers := range waiting {
+		p.Rows[i].Line = withWaiters(p.Rows[i].Line, o.Width+1, workers, named)
+	}
+	return "Critical sections", p
+}
+
+// hasKey reports whether this is the lock's key in Redis, or its path in a lock service.
+func (l lockRow) hasKey(key string) bool {
+	return key == lockcore.Key(lockcore.DefaultPrefix, l.name) || strings.HasSuffix(key, "/"+l.name)
+}
+
+// withWaiters names the first workers from column x on, and counts the others.
+func withWaiters(lane lanes.Line, x int, workers []string, named int) lanes.Line {
+	for _, s := range lane {
+		x -= text.Width(s.Text)
+	}
+	lane = append(lane, lanes.Span{Text: draw.Blanks(max(0, x))})
+	for _, name := range workers[:min(named, len(workers))] {
+		number := screen.WorkerIndex(name) + 1
+		lane = append(lane, lanes.Span{Text: " w" + words.Number(number), Series: number})
+	}
+	if len(workers) > named {
+		lane = append(lane, lanes.Span{Text: " +" + words.Number(len(workers)-named)})
+	}
+	return lane
+}
