@@ -63,6 +63,9 @@ func storedLock(s demo.Status, name string, t inspect.Target) *inspect.Lock {
 	l := lockOf(lockcore.Key(lockcore.DefaultPrefix, name), answers.String(), state, hold.Until.Sub(t0))
 	l.Resource = name
 	l.FullTTL = max(s.TTL, hold.Until.Sub(t0))
+	if state == inspect.Expired {
+		l.History = []inspect.Event{{At: l.GoneAt, Kind: inspect.Released, Key: l.ID.Key, Owner: "worker-7"}}
+	}
 	for i := range l.Copies {
 		if l.Copies[i].Token != "" {
 			l.Copies[i].Token = workerToken(hold.Holder)
