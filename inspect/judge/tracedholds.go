@@ -38,7 +38,9 @@ type TracedHold struct {
 	Refused                   int
 	FirstRefused, LastRefused time.Time
 
-	failover holds.FailoverEffect // recordings do not keep it
+	// Recordings keep neither.
+	failover holds.FailoverEffect
+	endsHang bool
 }
 
 // DeletedByClient reports whether a client other than its holder has deleted it.
@@ -75,6 +77,7 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 		out.Forced = true
 	case h.Ending == holds.Expired:
 		out.failover = h.Failover
+		out.endsHang = h.EndsHang
 		out.Unreleased = !h.LateRelease.IsZero() || g.ExpiryIsAlarm(h)
 		out.ByDesign = !out.Unreleased && g.ExpiresByDesign(h.Refused.Count > 0)
 	}
@@ -90,7 +93,7 @@ func (l *Lock) expiredWanted(u holds.Usual, now time.Time) bool {
 		return false
 	}
 	return l.Traced.showsReleases(u) && slices.ContainsFunc(l.Traced.Holds, func(h TracedHold) bool {
-		isExplained := h.ByDesign || h.failover == holds.CutOff
+		isExplained := h.ByDesign || h.failover == holds.CutOff || h.endsHang
 		wasWanted := holds.Attempts{First: h.FirstRefused, Last: h.LastRefused}.LastedUntil(h.End)
 		return h.Ending == holds.Expired && !isExplained && wasWanted && now.Sub(h.End) < unreleasedShown
 	})

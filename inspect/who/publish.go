@@ -124,6 +124,8 @@ func (f *followed) publish(state *inspect.Lock, now time.Time) {
 		if h.Connection == Closed {
 			srv.replay.NoteClosed(srv.db, l.Key, h.Addr)
 		}
+		isConnected := func(other Holder) bool { return other.TokenHash == h.TokenHash && other.Connection == Open }
+		srv.replay.Holds(srv.db).NoteHolderConnection(l.Key, h.TokenHash, slices.ContainsFunc(l.Holders, isConnected), now)
 	}
 	l.Blocked = srv.blockedOn(state)
 	mayBeBypassed := isHeldElsewhere(state, srv.voter) && len(l.Holders) == 0 // its clients may not reach this node

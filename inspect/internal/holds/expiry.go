@@ -45,7 +45,7 @@ func (g *Group) ExpiryIsAlarm(h Hold) bool {
 // ExpiryIsRefuted reports whether later evidence withdraws an alarm about an expiry. More expiries alone do not.
 func (g *Group) ExpiryIsRefuted(h Hold) bool {
 	isDueToFailover := h.Failover == CutOff && h.LateRelease.IsZero()
-	if h.Ending != Expired || isDueToFailover {
+	if h.Ending != Expired || isDueToFailover || h.EndsHang {
 		return true
 	}
 	return h.Constant && !h.Renewed && g.IsFlag()

@@ -42,6 +42,8 @@ type Hold struct {
 	LateRelease time.Time
 	// Failover is what a failover may have to do with its expiry.
 	Failover FailoverEffect
+	// EndsHang says that it expired after its holder had hung, and was presumably stopped. The log decides that.
+	EndsHang bool
 
 	// TTL is the one that its client set. That is a lower bound unless New says that the hold began
 	// while the key was watched. Expiry is when the key expires unless it is renewed, and NoTTL says that it does not.
