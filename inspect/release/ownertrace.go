@@ -159,7 +159,7 @@ func passesTokenToScript(c trace.SentCommand, value string) bool {
 }
 
 func setsIfAbsent(c trace.SentCommand) bool {
-	return strings.HasSuffix(c.Name, "setnx") || c.Name == "set" && hasOption(c, "nx")
+	return strings.HasSuffix(c.Name, "setnx") || (c.Name == "set" || c.Name == "msetex") && hasOption(c, "nx")
 }
 
 func hasOption(c trace.SentCommand, option string) bool {
@@ -169,7 +169,7 @@ func hasOption(c trace.SentCommand, option string) bool {
 var (
 	endsOrRenews = strings.Fields("del unlink delex delifeq expire pexpire expireat pexpireat getex")
 	storesHolder = strings.Fields("set hset zadd sadd")
-	writesHolder = strings.Fields("set setex psetex getset hset hdel hincrby zadd zrem sadd srem")
+	writesHolder = strings.Fields("set setex psetex msetex getset hset hdel hincrby zadd zrem sadd srem")
 )
 
 // changesHold reports whether a command acquires, renews or releases a lock that exists.

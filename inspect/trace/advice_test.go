@@ -29,3 +29,16 @@ func TestAHolderIsNotToldToRenewIfOtherHoldsAreRenewed(t *testing.T) {
 		}
 	}
 }
+
+func TestASkippedReleaseComesFirstIfOnlyTheConnectionWaited(t *testing.T) {
+	rows := "0 9 DEL k; 50 " + bHolds + "60 " + bReleases + "200 " + aHolds +
+		every(100, 300, 1300, "1 SET k $C NX PX 1000") + "1330 1 EVALSHA r 1 k $C | get k | del k; 9000 9 PING"
+	all, _ := replayed(t, rows).Findings()
+	if len(all) != 1 {
+		t.Fatalf("%+v", all)
+	}
+	skipped := strings.Index(all[0].Fix, "skipped release")
+	if skipped < 0 || strings.Index(all[0].Fix, "reentrant") < skipped {
+		t.Error(all[0].Fix)
+	}
+}

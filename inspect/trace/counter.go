@@ -103,10 +103,13 @@ func (c *commandCounter) add(l line) {
 		return
 	}
 	command := Command{parseClient(c.caller).host, strings.ToUpper(l.name), scripted}
+	c.countEntry(command, l)
+	if !scripted && c.reads.takeLookup(l) {
+		return
+	}
 	if c.counts[command] > 0 || len(c.counts) < maxCached {
 		c.counts[command]++
 	}
-	c.countEntry(command, l)
 }
 
 // countEntry counts the commands with which a client tries or checks a lock that is one entry of a collection.
@@ -150,12 +153,9 @@ func (c *commandCounter) isAboutKey(l line) bool {
 	case "publish", "spublish", "subscribe", "ssubscribe", "unsubscribe", "keys", "echo", "ping":
 		return false
 	}
-	for i := 0; i < len(args); i += step {
-		if args[i] == c.key {
+	for key := range keysOf(l.name, cmp.Or(step, -1), args) {
+		if key == c.key {
 			return true
-		}
-		if step <= 0 {
-			break
 		}
 	}
 	return false

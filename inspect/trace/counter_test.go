@@ -53,3 +53,15 @@ func TestOnlyTheReadsOfDlocksConnectionsAreLeftOut(t *testing.T) {
 		t.Errorf("without one: %s", got)
 	}
 }
+
+func TestDlocksQuestionsAboutARecordAreLeftOut(t *testing.T) {
+	r := New(Config{})
+	r.CountCommands(0, "lock:k")
+	sample(t, r, 1, "0 1 HMGET k wait; 1 1 SISMEMBER k a; 10 2 HMGET k user; 20 3 PTTL k; 21 3 EXISTS k")
+	listed := func(addr string) evidence.Maybe[bool] {
+		return evidence.Maybe[bool]{Value: addr == "10.0.0.1:5000", Known: addr != "10.0.0.3:5000"}
+	}
+	if got := fmt.Sprint(r.Commands(listed)); got != "[{{10.0.0.2 HMGET false} 1 } {{10.0.0.3 EXISTS false} 1 }]" {
+		t.Error(got)
+	}
+}

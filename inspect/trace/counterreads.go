@@ -20,9 +20,22 @@ func isInspection(name string) bool {
 	return false
 }
 
+// isLookup reports whether dlock may send a command that waiters send too. It does so for the keys that belong to
+// a lock, such as the record that it guards.
+func isLookup(name string) bool {
+	switch name {
+	case "get", "mget", "exists", "strlen", "hget", "hmget", "hstrlen", "sismember", "zscore", "zmscore", "zcount",
+		"zrangebyscore", "lpos", "xlen", "xrange", "dump":
+		return true
+	}
+	return false
+}
+
 // ownReads keeps the reads of one key that may be dlock's, until the server has listed their connections.
 type ownReads struct {
 	byConnection map[string]map[string]int // by address and command
+	// lookups are dlock's only if their connection is known to be.
+	lookups map[string]map[string]int
 	// pollers are the hosts that have read the key's TTL, as dlock does in each poll.
 	pollers map[string]bool
 }
@@ -53,23 +66,45 @@ func (o *ownReads) take(l line) bool {
 	return true
 }
 
+// takeLookup reports whether it has kept such a command.
+func (o *ownReads) takeLookup(l line) bool {
+	isFull := o.lookups[l.source] == nil && len(o.lookups) >= maxCached
+	if !isLookup(l.name) || isFull {
+		return false
+	}
+	if o.lookups == nil {
+		o.lookups = make(map[string]map[string]int)
+	}
+	if o.lookups[l.source] == nil {
+		o.lookups[strings.Clone(l.source)] = make(map[string]int)
+	}
+	o.lookups[l.source][strings.Clone(l.name)]++
+	return true
+}
+
 // ofOtherClients counts the reads that are not dlock's. A connection that the server does not list is taken for dlock's
 // if its host polls the key.
 func (o *ownReads) ofOtherClients(isDlock func(addr string) evidence.Maybe[bool]) map[Command]int {
 	counts := make(map[Command]int)
-	for addr, reads := range o.byConnection {
-		host := parseClient(addr).host
+	count := func(addr string, reads map[string]int, isDlockIfUnlisted bool) {
 		var listed evidence.Maybe[bool]
 		if isDlock != nil {
 			listed = isDlock(addr)
 		}
-		isInspector := reads["object"]+reads["memory"] > 0 // another dlock may lack the permission to name itself
-		if listed.Value || isInspector || !listed.Known && o.pollers[host] {
-			continue
+		inspections := o.byConnection[addr]
+		isInspector := inspections["object"]+inspections["memory"] > 0 // another dlock may lack the permission to name itself
+		if listed.Value || isInspector || !listed.Known && isDlockIfUnlisted {
+			return
 		}
 		for name, n := range reads {
-			counts[Command{Host: host, Name: strings.ToUpper(name)}] += n
+			counts[Command{Host: parseClient(addr).host, Name: strings.ToUpper(name)}] += n
 		}
+	}
+	for addr, reads := range o.byConnection {
+		count(addr, reads, o.pollers[parseClient(addr).host])
+	}
+	for addr, reads := range o.lookups {
+		count(addr, reads, false)
 	}
 	return counts
 }

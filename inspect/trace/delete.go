@@ -64,7 +64,7 @@ func (l *lock) meetsSuccessor(o *op) bool {
 		return false
 	}
 	former := l.formerHold(o, current)
-	return former != nil && former.state == Expired && former.token == current.token
+	return former != nil && former.state == Expired && former.token.is(current.token)
 }
 
 // unchecked names a command that changed the lock regardless of its holder.
@@ -257,7 +257,7 @@ func (l *lock) deletesAfterRefusal(h *hold, o *op, d *ending) Confidence {
 	delay := o.at - last.last
 	pause := last.interval()
 	// A producer sends a new ID with each job, or always the stored value.
-	waited := last.attempts > 1 && last.token.class == random && last.token != h.token
+	waited := last.attempts > 1 && last.token.class == random && !last.token.is(h.token)
 	switch {
 	case waited && delay < max(prompt, 2*pause):
 		d.refused = last.last
@@ -356,7 +356,7 @@ func (l *lock) deletesUnseenHold(h *hold, o *op) bool {
 	}
 	_, attempts := w.extent()
 	older := h.start-l.table.period.first <= opening && l.acquisitions == 0
-	ownToken := w.token == h.token && l.unique(h.token)
+	ownToken := w.token.is(h.token) && l.unique(h.token)
 	unlikelyShared := older || l.group.keepsConnections()
 	return attempts == 1 && !ownToken && unlikelyShared
 }
@@ -401,7 +401,7 @@ func acquiredOnTwoHosts(a, b *hold) bool {
 func (l *lock) checkValue(h *hold, o *op) {
 	previous := l.released
 	confidence := Confirmed
-	sameValue := previous != nil && h.token.class >= short && previous.token == h.token
+	sameValue := previous != nil && h.token.class >= short && previous.token.is(h.token)
 	switch {
 	case o.member || !l.attempted:
 		return

@@ -8,13 +8,15 @@ import (
 	"time"
 )
 
+// The commands of two clients, as rows without their times.
+const (
+	aHolds, aReleases, aFails = "1 SET k $A NX PX 1000;", "1 EVALSHA r 1 k $A | get k | del k;", "1 EVALSHA r 1 k $A | get k;"
+	bHolds, bReleases         = "2 SET k $B NX PX 1000;", "2 EVALSHA r 1 k $B | get k | del k;"
+)
+
 // Each case starts with a free lock.
 func TestFindings(t *testing.T) {
-	const (
-		aHolds, aReleases, aFails = "1 SET k $A NX PX 1000;", "1 EVALSHA r 1 k $A | get k | del k;", "1 EVALSHA r 1 k $A | get k;"
-		bHolds, bReleases         = "2 SET k $B NX PX 1000;", "2 EVALSHA r 1 k $B | get k | del k;"
-		spring                    = " EVALSHA s 1 k "
-	)
+	const spring = " EVALSHA s 1 k "
 	two := func(x, y string) string {
 		return "0 9 DEL lock:y; 200 1 SET k $A NX PX 1000; 200 2 SET lock:y $B NX PX 1000;" + every(50, 210, 1160, x, y)
 	}

@@ -41,6 +41,7 @@ type hold struct {
 	// extended says that a command has moved a known expiry, and fullTTL is the TTL before one shortened it.
 	extended bool
 	fullTTL  time.Duration
+	cut      cut
 
 	ending
 	releasedAt instant // when the client gave it up, in time or not

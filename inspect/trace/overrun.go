@@ -19,16 +19,23 @@ func (l *lock) checkOutcomes(now instant) {
 		switch {
 		case h.wasForced(): // the next holder is what the operator wanted
 		case next == nil, next.guessed && next.releasedAt == 0: // no successor is certain
-		case next.token == h.token && l.unique(h.token): // the same client
+		case next.token.is(h.token) && l.unique(h.token): // the same client
 		case assumedLoss && (h.releasedAt == 0 || !next.startSeen): // an earlier hold may have refused it
 		case h.state == Lost && next.start < h.until && lossCounts:
 			l.reportLoss(h, &op{at: max(h.noticed, next.start)}, noAction)
 		case h.expiredUnreleased() && h.reported == unreported && next.start-h.ended < max(within, h.ttl()):
-			if !l.spansFailover(l.observation(h)) {
+			if seen := l.observation(h); !l.spansFailover(seen) && !l.endsHang(seen) {
 				l.reportOverrun(h, &op{at: now, client: h.client}, noAction, Suspected)
 			}
 		}
 	}
+}
+
+// endsHang decides [holds.Hold.EndsHang] for a hold by the server's clock.
+func (l *lock) endsHang(h Hold) bool {
+	h.Start = h.Start.Add(-l.offset)
+	h.End = h.End.Add(-l.offset)
+	return l.Holds != nil && l.Holds.EndsHang(l.key, h)
 }
 
 func (h *hold) expiredUnreleased() bool {
@@ -76,6 +83,9 @@ type overrun struct {
 	op     *op
 }
 
+// wasCutShort is false without a late command, since a skipped release then looks the same.
+func (in overrun) wasCutShort() bool { return in.action != noAction && in.hold.wasCutShort(in.op.at) }
+
 // reportOverrun reports an expired hold. a is what its client did at o.
 func (l *lock) reportOverrun(h *hold, o *op, a action, confidence Confidence) {
 	in := overrun{hold: h, second: h.next, action: a, op: o}
@@ -107,7 +117,7 @@ func (l *lock) reportOverrun(h *hold, o *op, a action, confidence Confidence) {
 	f.Overlap = in.overlap
 	f.Fix = l.overrunFix(in, l.reliesOnRenewals(h))
 	f.pauseFix = l.overrunFix(in, true)
-	f.mayBePause = !l.library.Enqueued && h.cycleAtExpiry() == nil
+	f.mayBePause = !l.library.Enqueued && h.cycleAtExpiry() == nil && !in.wasCutShort()
 	f.RenewalsStopped = f.mayBePause && l.reliesOnRenewals(h)
 	if l.library.Enqueued {
 		f.describeJobOverrun(in)
@@ -177,5 +187,10 @@ func (l *lock) checkMargin(h *hold, o *op) {
 		}
 		f.step(o.at, o.client, fmt.Sprintf("released the lock with %s left", timetext.Precise(max(0, ttl-used))))
 		f.Fix = slowWorkFix(l.settings(), l.library.Enqueued, used)
+		if h.wasCutShort(o.at) {
+			f.Summary = fmt.Sprintf("%s used %.0f%% of a TTL that it had shortened. Slightly slower work would lose the lock.",
+				o.client.capitalName(), percent)
+			f.Fix = h.cutFix()
+		}
 	}
 }

@@ -28,7 +28,7 @@ func (l *lock) noteShortValue(o *op) {
 		return h.token.hash == t.hash && (!h.stored() || h.client.onOtherHost(o.client))
 	})
 	v.repeat = wasStored || slices.ContainsFunc(l.waits, func(w *wait) bool {
-		return w.token == t && w.client.onOtherHost(o.client)
+		return w.token.is(t) && w.client.onOtherHost(o.client)
 	})
 	hasChanged := v.last != 0 && v.last != t.hash
 	v.differ = v.differ || hasChanged && !dialect.NamedLikeData(l.key)

@@ -37,7 +37,12 @@ const (
 type token struct {
 	hash  uint64
 	class tokenClass
+	// digest is unknown of a token that was read in its masked form.
+	digest digest
 }
+
+// is reports whether two tokens stand for one value.
+func (t token) is(other token) bool { return t.hash == other.hash && t.class == other.class }
 
 // TokenHash returns the form in which a stored token compares with [Holder.TokenHash]. The token
 // may be masked already.
@@ -49,7 +54,7 @@ func (t token) String() string { return fmt.Sprintf("sha256:%016x", t.hash) }
 func storedToken(stored string) token {
 	if hash, masked := dialect.Masked(stored); masked {
 		n, _ := strconv.ParseUint(hash, 16, 64) // Masked has checked the digits
-		return token{n, random}
+		return token{hash: n, class: random}
 	}
 	return tokenOf(stored)
 }
@@ -60,7 +65,7 @@ func tokenOf(value string) token {
 		return token{}
 	}
 	sum := sha256.Sum256([]byte(value))
-	return token{binary.BigEndian.Uint64(sum[:]), classOf(value)}
+	return token{binary.BigEndian.Uint64(sum[:]), classOf(value), digestOf(value)}
 }
 
 func classOf(value string) tokenClass {

@@ -69,12 +69,13 @@ func keysAndValues(command string, args []string) (keys, values []string) {
 		rest := args[2:]
 		count = max(0, min(count, int64(len(rest))))
 		return rest[:count], rest[count:]
-	case "mset", "msetnx":
-		for i := 1; i < len(args); i += 2 {
-			keys = append(keys, args[i-1])
-			values = append(values, args[i])
+	case "mset", "msetnx", "msetex":
+		pairs, options := withoutCount(command, args)
+		for i := 1; i < len(pairs); i += 2 {
+			keys = append(keys, pairs[i-1])
+			values = append(values, pairs[i])
 		}
-		return keys, values
+		return keys, append(values, options...)
 	}
 	return args[:1], args[1:]
 }

@@ -65,7 +65,7 @@ func (l *lock) findsFree(h *hold, o *op) bool {
 func (l *lock) grant(o *op) {
 	h := &hold{token: o.tokens[0], start: o.at, until: o.until, doubtful: true}
 	l.undoForce(h.token)
-	if i := slices.IndexFunc(l.waits, func(w *wait) bool { return w.token == h.token }); i >= 0 && l.unique(h.token) {
+	if i := slices.IndexFunc(l.waits, func(w *wait) bool { return w.token.is(h.token) }); i >= 0 && l.unique(h.token) {
 		w := l.waits[i]
 		h.startSeen = true
 		h.attempt = w
@@ -170,6 +170,7 @@ func (l *lock) setExpiry(h *hold, o *op) {
 	}
 	// Symfony acquires for 300 s and then shortens that, which is no renewal.
 	h.noteSecondTTL(o)
+	h.noteCut(o)
 	h.releasedAt = 0
 	if o.until > h.until+prompt {
 		if !h.extended && (h.until != 0 || o.isCheckedRenewal()) {

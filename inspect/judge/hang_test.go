@@ -1,0 +1,69 @@
+package judge
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect/trace"
+)
+
+func TestStoppingAHungHolderRaisesNoNewAlarm(t *testing.T) {
+	const ttl = 10 * time.Second
+	const untilOverdue = 51 * time.Second
+	connection := func(isOpen bool) func(*server) {
+		return func(s *server) { s.log.NoteHolderConnection("lock:x", trace.TokenHash(firstToken), isOpen, s.now) }
+	}
+	for name, c := range map[string]struct {
+		renewsFor time.Duration
+		// stop follows the last renewal, and then the next holder's acquisition.
+		stop, then func(*server)
+		needsTrace bool
+		want       string
+	}{
+		"stopped":                    {renewsFor: untilOverdue},
+		"stopped, and seen to go":    {renewsFor: untilOverdue, stop: func(s *server) { connection(true)(s); connection(false)(s) }},
+		"paused before it was stuck": {renewsFor: 6 * time.Second, want: "overrun"},
+		"still connected":            {renewsFor: untilOverdue, stop: connection(true), want: "overrun"},
+		"during an outage": {renewsFor: untilOverdue, want: "overrun", stop: func(s *server) {
+			s.track.Add(Event{At: s.now.Add(tick), Kind: NodeFell, Node: "n1"})
+			s.track.Add(Event{At: s.now.Add(2 * tick), Kind: NodeWentUp, Node: "n1"})
+		}},
+		"during a planned failover": {renewsFor: untilOverdue, stop: (*server).replacePrimary, want: "overrun"},
+		"it renews again": {renewsFor: untilOverdue, needsTrace: true, want: "overrun", then: func(s *server) {
+			s.renew(1, firstToken, ttl)
+		}},
+		"it releases late": {renewsFor: untilOverdue, needsTrace: true, want: "overrun", then: func(s *server) {
+			s.release(1, firstToken)
+		}},
+		"the next holder crashes": {renewsFor: untilOverdue, want: "overrun", then: func(s *server) {
+			s.wait(ttl)
+			s.jobs(1, "", ttl)
+		}},
+	} {
+		for _, traces := range []bool{false, true} {
+			if c.needsTrace && !traces {
+				continue
+			}
+			s := newServer(t, true, traces)
+			s.jobs(3, "", ttl)
+			s.attempt(1, firstToken, ttl)
+			s.leads(firstToken, c.renewsFor)
+			s.wait(time.Second)
+			if isStuck := s.verdict() == "stuck"; isStuck != (c.renewsFor == untilOverdue) {
+				t.Fatalf("%s: %v before the expiry", name, s.last.Status())
+			}
+
+			if c.stop != nil {
+				c.stop(s)
+			}
+			s.takeOver(ttl)
+			if c.then != nil {
+				c.then(s)
+			}
+			s.wait(time.Second)
+			if got := s.verdict(); got != c.want {
+				t.Errorf("%s, traced %v: %q, want %q; %v", name, traces, got, c.want, s.last.Findings)
+			}
+		}
+	}
+}

@@ -1,0 +1,23 @@
+package trace
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAHolderThatShortenedItsTTLIsNotToldToRaiseIt(t *testing.T) {
+	const shortens = "1 EVALSHA e 1 k $A 600 | get k | pexpire k 600;"
+	const cut = "shortened the TTL from 10m to 600ms"
+	for _, c := range []struct{ name, rows, want string }{
+		{"a renewal", "200 1 SET k $A NX EX 600; 2200 " + shortens + "3000 " + bHolds + "3500 " + aFails, cut},
+		{"right after the acquisition", "200 1 SET k $A NX EX 600; 201 1 PEXPIRE k 600; 3500 " + aFails, cut},
+		{"a watchdog", "200 1 SET k $A NX EX 600;" + every(400, 600, 1800, shortens) + "3500 " + aFails, cut},
+		{"a release just in time", "200 1 SET k $A NX EX 600; 2200 " + shortens + "2790 " + aReleases, cut},
+		{"work that outlasts both", "200 1 SET k $A NX EX 3; 1200 " + shortens + "3500 " + aFails, "Raise the TTL"},
+	} {
+		all, _ := replayed(t, "0 9 DEL k;"+c.rows+"9000 9 PING").Findings()
+		if len(all) != 1 || !strings.Contains(all[0].Fix, c.want) || c.want == cut && all[0].RenewalsStopped {
+			t.Errorf("%s: %+v", c.name, all)
+		}
+	}
+}
