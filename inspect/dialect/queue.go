@@ -1,6 +1,9 @@
 package dialect
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+)
 
 // maxQueueRead is how many waiters of a free lock are read. Expired waiters stay at the head of the
 // queue until a client requests the lock, so a few would not do.
@@ -51,6 +54,15 @@ func QueueIn(answers []any) Queue {
 		q.Waiters = append(q.Waiters, w)
 	}
 	return q
+}
+
+// LockOfFairQueue returns the lock of a key that [IsFairQueue]. It is quick enough for each name of a scan.
+func LockOfFairQueue(key string) (lock string, isQueue bool) {
+	if !strings.HasPrefix(key, redissonQueue) && !strings.HasPrefix(key, redissonDeadlines) {
+		return "", false
+	}
+	place, isCompanion := LockOf(key)
+	return place.Lock, isCompanion && IsFairQueue(key, place.Lock)
 }
 
 // IsFairQueue reports whether [QueueQuestions] reads this companion of a lock.

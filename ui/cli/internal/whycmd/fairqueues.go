@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -30,11 +29,8 @@ type fairQueueSearch struct {
 }
 
 func (q *fairQueueSearch) add(name string) {
-	if !strings.Contains(name, "redisson_") { // this rules out most of millions of names quickly
-		return
-	}
-	place, isCompanion := dialect.LockOf(name)
-	if !isCompanion || !dialect.IsFairQueue(name, place.Lock) {
+	lock, isQueue := dialect.LockOfFairQueue(name)
+	if !isQueue {
 		return
 	}
 	q.mu.Lock()
@@ -43,7 +39,7 @@ func (q *fairQueueSearch) add(name string) {
 		q.locks = make(map[string]bool)
 	}
 	if len(q.locks) < maxFairLocks {
-		q.locks[place.Lock] = true
+		q.locks[lock] = true
 	}
 }
 
