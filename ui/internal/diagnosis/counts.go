@@ -23,7 +23,7 @@ type tracedCounts struct {
 // countedVerdict follows the key.
 func (c explainedLock) countedVerdict() text.Safe {
 	traced, isTraced := c.tracedCounts()
-	handovers := c.handovers(traced)
+	handovers := c.handovers(traced) + c.overwrites()
 	switch {
 	case !c.Lock.OnRedis():
 		return handovers + ". Refused attempts are unknown"
@@ -33,6 +33,22 @@ func (c explainedLock) countedVerdict() text.Safe {
 		return handovers + "; no refused attempt was seen" + c.butLittleTraced()
 	}
 	return handovers + "; " + words.Plural(traced.refused, "attempt was", "attempts were") + " refused" + c.butLittleTraced()
+}
+
+// overwrittenHolds counts those of the traced holds whose token another one replaced while it was stored.
+func (c Case) overwrittenHolds() (count int) {
+	for _, h := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Holds {
+		if h.Overwritten {
+			count++
+		}
+	}
+	return count
+}
+
+// overwrites keeps such holds from passing for handovers. The trace lists only the latest holds.
+func (c Case) overwrites() text.Safe {
+	n := c.overwrittenHolds()
+	return onlyIf(n > 0, ", but at least "+words.Plural(n, "hold was", "holds were")+" overwritten before a release")
 }
 
 // countsOfPossibleLock is "" unless a trace has seen the key acquired again, since data is written once too.

@@ -73,3 +73,17 @@ func TestAPossibleLockGetsCountsOnceItIsAcquiredAgain(t *testing.T) {
 		wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), want)
 	}
 }
+
+func TestOverwrittenHoldsAreCountedAsSuch(t *testing.T) {
+	overwritten := inspect.TracedHold{Overwritten: true}
+	s := diagnosistest.New()
+	l := s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young})
+	l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{overwritten, overwritten}}
+	survey := surveyOf(s, 14*time.Second, asking("lock:a"), func(r *Run) {
+		r.Traced = 14 * time.Second
+		r.Samples = map[string]who.Lock{"lock:a": {Heard: r.Traced, Acquisitions: 6}}
+	})
+	answer := survey.writer().Explain(*survey.Asked)
+	wantIn(t, string(answer.Sentence), "changed hands 6 times in 14s, but at least 2 holds were overwritten before a release")
+	wantIn(t, flat(answer.Steps...), "acquires it with NX")
+}

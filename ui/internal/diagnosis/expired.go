@@ -120,8 +120,14 @@ func askForRelease() Step {
 
 // withReleaseQuestion begins the steps for a hold that lasts with that question, if the earlier ones have all expired.
 func (c explainedLock) withReleaseQuestion(steps []Step) []Step {
-	if c.onlyExpiries() <= 1 || c.Holder.Renews() {
+	if !c.seemsNeverReleased() {
 		return steps
 	}
-	return append([]Step{askForRelease()}, steps...)
+	isThatQuestion := func(s Step) bool { return s.Short == checkForRelease }
+	return append([]Step{askForRelease()}, slices.DeleteFunc(steps, isThatQuestion)...)
+}
+
+// seemsNeverReleased reports whether the present hold is likely to expire, as all earlier ones did.
+func (c Case) seemsNeverReleased() bool {
+	return c.onlyExpiries() > 1 && !c.Holder.Renews() && c.Holder.WaitsFor == ""
 }

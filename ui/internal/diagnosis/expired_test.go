@@ -86,3 +86,22 @@ func TestTheFirstQuestionAboutHoldsThatAllExpireIsTheRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestALockWhoseHoldsAllExpireIsNotBlamedOnAHungProcess(t *testing.T) {
+	expired := inspect.TracedHold{Ending: trace.Expired, End: now.Add(-time.Second)}
+	connected := inspect.Liveness{Connected: true}
+	for name, a := range map[string]assessment{
+		"no verdict": {Holder: connected},
+		"a suspect":  {Conclusion: inspect.SeemsSuspect, Holder: connected},
+		"a problem":  {Conclusion: inspect.SeemsHung, Status: inspect.Status{Name: inspect.StatusOverdue}, Holder: connected},
+	} {
+		s := diagnosistest.New()
+		a.Demand = wanted
+		s.Add("lock:a", a).Traced = &inspect.Traced{Holds: []inspect.TracedHold{expired, expired}}
+		survey := surveyOf(s, 14*time.Second, asking("lock:a"))
+		steps := flat(survey.writer().Explain(*survey.Asked).Steps...)
+		if strings.Count(steps, string(checkForRelease)) != 1 || strings.Contains(steps, "stop it") {
+			t.Errorf("%s: %s", name, steps)
+		}
+	}
+}

@@ -79,9 +79,7 @@ func (s *Survey) suspectFacts() text.Safe {
 	allQuiet := !some(func(c *Case) bool { return !c.isQuiet() })
 	allCommon := !some(func(c *Case) bool { return c.Suspicion < Quiet })
 	allWanted := !some(func(c *Case) bool { return !c.Demand.Any() || c.mayBeOnlyObserved() })
-	// A store ends the lock of a session with that session.
-	someAreAlive := some(func(c *Case) bool { return c.Holder.Alive() || c.Lock.Habits.Session })
-	unseen := cannotSeeHolders(n, someAreAlive)
+	unseen := cannotSeeHoldersOf(s.Suspects)
 	switch {
 	case !some(func(c *Case) bool { return !c.hasReservation() }):
 		return locks + words.Verb(n, " is", " are") + " not held, but reserved for a waiter that does not take its turn."
@@ -91,13 +89,33 @@ func (s *Survey) suspectFacts() text.Safe {
 		return words.Plural(n, "key", "keys") + " stayed, and dlock cannot see whether " +
 			words.Verb(n, "it is data or a held lock.", "they are data or held locks.")
 	case s.suspectsOnlyLeaders():
-		return locks + words.Verb(n, " is", " are") + " renewed, as by a leader or a long job."
-	case !allCommon && allWanted:
-		return "Clients want " + locks + " and do not get " + words.Verb(n, "it", "them") + ", and " + unseen + "."
+		return renewedFact(locks, n)
+	case !allCommon && allWanted && some(func(c *Case) bool { return !c.isPlainLeader() }):
+		return s.wantedFacts()
 	case first.Suspicion >= Quiet:
 		return locks + " stayed held, and " + unseen + "."
 	}
 	return locks + " may be stuck, and " + unseen + "."
+}
+
+// wantedFacts counts leaders apart, since their standbys are meant to be refused.
+func (s *Survey) wantedFacts() text.Safe {
+	wanted := slices.DeleteFunc(slices.Clone(s.Suspects), func(c *Case) bool { return c.isPlainLeader() })
+	n := len(wanted)
+	leaders := len(s.Suspects) - n
+	facts := "Clients want " + words.Plural(n, "lock", "locks") + " and do not get " + words.Verb(n, "it", "them") +
+		", and " + cannotSeeHoldersOf(wanted) + "."
+	return words.Join(" ", facts, onlyIf(leaders > 0, renewedFact(words.Plural(leaders, "other lock", "other locks"), leaders)))
+}
+
+func renewedFact(locks text.Safe, n int) text.Safe {
+	return locks + words.Verb(n, " is", " are") + " renewed, as by a leader or a long job."
+}
+
+func cannotSeeHoldersOf(cases []*Case) text.Safe {
+	// A store ends the lock of a session with that session.
+	isAlive := func(c *Case) bool { return c.Holder.Alive() || c.Lock.Habits.Session }
+	return cannotSeeHolders(len(cases), slices.ContainsFunc(cases, isAlive))
 }
 
 // suspectsOnlyLeaders reports whether there are suspects, and each is a [Case.isPlainLeader].

@@ -12,13 +12,16 @@ import (
 // LongerRun is the length of the run that an answer without a problem suggests.
 const LongerRun = time.Minute
 
+// LongerRunOption asks for that length.
+func LongerRunOption() []string { return lengthOption(LongerRun) }
+
 // WatchLonger repeats the user's question for [LongerRun], with further options. It is zero if the survey has a problem
 // or was as long, and if more time cannot help: the server has stopped, or the named key is unreadable or elsewhere.
 func (s *Survey) WatchLonger(w Writer, options ...string) Step {
 	if s.Count()+len(s.Degraded) > 0 || s.Elapsed() >= LongerRun || s.Stalled {
 		return Step{}
 	}
-	options = append(options, lengthOption(LongerRun)...)
+	options = append(options, LongerRunOption()...)
 	step := Step{Kind: StepWait, Lead: "To watch for longer:", IsLongerRun: true}
 	if s.Pair != nil {
 		step.Lead = "To watch database " + words.Number(s.Target.DB) + " for longer:"

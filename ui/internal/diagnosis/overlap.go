@@ -75,7 +75,7 @@ func (c Case) hadUnreleasedHold() bool { return c.ExpiredWanted || c.TakenOver }
 
 func (c explainedLock) afterTakeover() Step {
 	const check = "Check whether its holder crashed, skipped the release or outlasted its deadline"
-	const cause = "A GETSET replaces the value even if it fails as an attempt, so a holder may no longer find its own. " +
+	const cause = "A GETSET or a SET without NX replaces the value while it is held, so a holder may no longer find its own. " +
 		"Acquire with SET key token NX PX ttl instead."
 	step := c.followGroup(check+". "+cause, "To see how its holds end:", "2m")
 	step.Short = check

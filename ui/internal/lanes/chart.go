@@ -56,7 +56,6 @@ const (
 	Released
 	HandedOver        // the next holder was seen, and not the end of this hold
 	Expired           // nothing shows whether that was intended
-	ExpiredByDesign   // keys like this one are never released
 	ExpiredUnreleased // it was meant to be released: its holder crashed, or took too long
 	Deleted           // by another client
 	Forced            // an operator released it with dlock

@@ -29,7 +29,7 @@ func cronKey() Chart {
 	c := watched(60)
 	for i := range 4 {
 		start := 57 - 15*float64(i)
-		c.Holds = append(c.Holds, Hold{Period: between(start, start-10), Holder: host(i % 2), Ending: ExpiredByDesign})
+		c.Holds = append(c.Holds, Hold{Period: between(start, start-10), Holder: host(i % 2), Ending: Expired})
 		c.Refusals = append(c.Refusals, Refusal{between(start-0.1, start-0.1), 1})
 	}
 	return c

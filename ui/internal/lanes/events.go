@@ -28,8 +28,7 @@ type past struct {
 	split time.Time
 
 	// lag is how long before an event the lock may have been read last, unless the event is late.
-	lag    time.Duration
-	expiry Ending // of a hold that expired without an alarm
+	lag time.Duration
 	// hot is since when the lock has been hot, or zero.
 	hot     time.Time
 	hotEnds []hotEnd
@@ -39,11 +38,8 @@ type past struct {
 func pollLag(s *inspect.Snapshot) time.Duration { return 3*s.Interval + time.Second }
 
 func readEvents(s *inspect.Snapshot, l *inspect.Lock, hotEnds []hotEnd, now time.Time) past {
-	p := past{first: now, expiry: Expired, lag: pollLag(s), hotEnds: hotEnds}
+	p := past{first: now, lag: pollLag(s), hotEnds: hotEnds}
 	events := eventsOf(s, l)
-	if l.UsuallyExpires() || s.Groups.Of(l.ID.Key).ExpiresByDesign(false) {
-		p.expiry = ExpiredByDesign
-	}
 
 	for i := range events {
 		p.first = timeorder.Earlier(p.first, events[i].At)
@@ -91,7 +87,7 @@ func (p *past) read(e *inspect.Event, shared bool) {
 	case e.Kind == inspect.Released:
 		p.end(p.holdOf(e, shared), e, Released)
 	case e.Kind == inspect.Ended:
-		p.end(p.holdOf(e, shared), e, p.expiry)
+		p.end(p.holdOf(e, shared), e, Expired)
 	case e.Kind == inspect.Renewed:
 		h := p.holdOf(e, shared)
 		h.Renewals = append(h.Renewals, e.At)
@@ -140,7 +136,7 @@ func (p *past) holdOf(e *inspect.Event, shared bool) *observedHold {
 
 func (p *past) begin(e *inspect.Event) {
 	if n := len(p.holds); n > 0 && e.Why().Has(inspect.CauseAfterExpiry) && p.holds[n-1].Ending == HandedOver {
-		p.holds[n-1].Ending = p.expiry
+		p.holds[n-1].Ending = Expired
 	}
 
 	p.split = time.Time{}
@@ -157,7 +153,7 @@ func (p *past) begin(e *inspect.Event) {
 // raiseLastExpiry applies the alarm that a hold expired and another client then acquired the lock.
 func (p *past) raiseLastExpiry() {
 	for i := len(p.holds) - 2; i >= 0; i-- {
-		if p.holds[i].Ending == p.expiry {
+		if p.holds[i].Ending == Expired {
 			p.holds[i].Ending = ExpiredUnreleased
 			p.retaken = append(p.retaken, p.holds[i+1].From)
 			return

@@ -10,9 +10,7 @@ type Symbol struct {
 // Symbols lists all that a lane can show. A chart's legend has only those in use, and a strip has no legend.
 func Symbols(ascii bool) (all []Symbol) {
 	for s := blank + 1; s < symbolCount; s++ {
-		if s != expiredByDesign { // it looks like expired
-			all = append(all, Symbol{s.glyph(ascii), symbols[s].meaning})
-		}
+		all = append(all, Symbol{s.glyph(ascii), symbols[s].meaning})
 	}
 	return all
 }

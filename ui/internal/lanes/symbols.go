@@ -28,7 +28,6 @@ const (
 	shortHolds
 	endUnseen
 	expired
-	expiredByDesign
 	twoHolders
 	deleted
 	forced
@@ -64,7 +63,6 @@ var symbols = [symbolCount]struct {
 	shortHolds:        {"╍", "#", Plain, "short or many holds"},
 	endUnseen:         {"?", "?", Plain, "end not seen"},
 	expired:           {"○", "o", Plain, "expired"},
-	expiredByDesign:   {"○", "o", Plain, "expired by design"},
 	twoHolders:        {"▲", "^", Alarm, "two holders"},
 	deleted:           {"D", "D", Plain, "deleted by another client"},
 	forced:            {"F", "F", Plain, "force-released"},
@@ -80,7 +78,6 @@ var endingSymbols = [...]symbol{
 	Released:          released,
 	HandedOver:        handedOver,
 	Expired:           expired,
-	ExpiredByDesign:   expiredByDesign,
 	ExpiredUnreleased: expiredUnreleased,
 	Deleted:           deleted,
 	Forced:            forced,
@@ -107,7 +104,7 @@ func (s symbol) glyph(ascii bool) text.Safe {
 var legendOrder = []symbol{
 	twoHolders, expiredUnreleased, working, lateRelease, staleWrite, rejectedWrite,
 	lost, deleted, forced, paused, noQuorum, nodeDown,
-	acquired, held, renewed, released, handedOver, expired, expiredByDesign, stillHeld, endUnseen,
+	acquired, held, renewed, released, handedOver, expired, stillHeld, endUnseen,
 	shortHold, shortHolds, waiting, unobserved,
 }
 
@@ -150,8 +147,6 @@ func (c *Chart) legendOf(rows []*row, o Options) (entries []legendEntry) {
 		}
 	}
 
-	// They look the same, and the weaker claim holds for both.
-	used[expiredByDesign] = used[expiredByDesign] && !used[expired]
 	for rank, s := range legendOrder {
 		meaning := symbols[s].meaning
 		tone := symbols[s].tone
@@ -195,7 +190,7 @@ func (c *Chart) alwaysExpired() bool {
 	for i := range c.Holds {
 		switch c.Holds[i].Ending {
 		case StillHeld:
-		case Expired, ExpiredByDesign:
+		case Expired:
 			n++
 		default:
 			return false

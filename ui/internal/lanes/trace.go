@@ -196,8 +196,6 @@ func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []obse
 		out.Ending = Unknown
 	case traced[m.EndTraced].Unreleased:
 		out.Ending = ExpiredUnreleased
-	case traced[m.EndTraced].ByDesign:
-		out.Ending = ExpiredByDesign
 	}
 	if !m.LateRelease.IsZero() {
 		out.WorkedUntil = m.LateRelease

@@ -9,7 +9,9 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 	"dlock/inspect/who"
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/text"
 )
 
@@ -106,11 +108,22 @@ func (p printer) coverage(globs []string) text.Safe {
 			least = s.Heard
 		}
 	}
-	advice := text.Safe("--for samples longer.")
-	if slices.ContainsFunc(p.Servers, func(s who.Server) bool { return s.Throttled }) {
-		advice = "--for samples longer, and --sample-budget more."
-	}
 	percent := min(100, 100*least/elapsed)
-	return noBug + safef(" in the %d%% of %s that was sampled. That does not rule one out; ",
-		percent, text.Latency(elapsed)) + advice
+	return noBug + safef(" in the %d%% of %s that was sampled. That does not rule one out.", percent, text.Latency(elapsed))
+}
+
+// longerRun follows the coverage of a run that was too short for a job to outlast a usual TTL.
+func (p printer) longerRun(globs []string) {
+	if p.capture != nil {
+		return
+	}
+	if slices.ContainsFunc(p.Servers, func(s who.Server) bool { return s.Throttled }) {
+		p.Paragraph(0, "--sample-budget samples more.")
+	}
+	if max(p.planned, p.At.Sub(p.Began)) >= diagnosis.LongerRun {
+		return
+	}
+	options := slices.Concat(diagnosis.LongerRunOption(), p.repeated)
+	p.Line("To watch for longer:")
+	p.Line("  %s", p.Paint(output.Bold, cmdutil.ShellCommand("who", globs, options...)))
 }

@@ -44,6 +44,7 @@ func (p printer) summary(globs []string) {
 	p.counts()
 	if len(r.Findings)+len(notWithdrawn(r.Report)) == 0 {
 		p.Paragraph(0, p.coverage(globs))
+		p.longerRun(globs)
 	}
 	p.Line("")
 	switch {
