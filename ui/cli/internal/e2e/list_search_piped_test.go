@@ -20,7 +20,7 @@ func TestOnlyAPersonIsToldWhatASearchHasLeftOut(t *testing.T) {
 	s := harness.NewSite(t, lab.Process, 1)
 	s.Send("SET order:payment:20261103 sJtYbs5u5qetFlfCBrWgaM EX 3600")
 	for options, isPlainTable := range map[string]bool{
-		"": true, "-o wide": true, "-o keys": false, "-o json": false, "--fail-on stuck": false,
+		"": true, "-o wide": true, "-o keys": false, "-o json": false, "--fail-on split": false,
 	} {
 		args := strings.Fields("ls " + options)
 		harness.WantPhrases(t, s.RunOn(harness.Typed, args...).Err, "lock:*", "--all")
