@@ -24,7 +24,7 @@ func inject(t *testing.T, d *demo.Demo, name, target string, by time.Duration) {
 
 // A worker that sleeps past its lease and wakes is what a lease cannot help
 // and a fence can.
-func TestStatusRemembersWaitsRefusalsAndHealedFaults(t *testing.T) {
+func TestStatusRemembersWaitsAndHealedFaults(t *testing.T) {
 	t.Parallel()
 	d := start(t, demo.Config{Kind: lab.Embedded, Nodes: 3, Workers: 3, Resources: 1, TTL: time.Second})
 	for _, fault := range []string{"cut", "heal"} {
@@ -32,9 +32,9 @@ func TestStatusRemembersWaitsRefusalsAndHealedFaults(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s := until(t, d, "a finished wait and a refusal", func(s demo.Status) bool { return len(s.Waits) > 0 && len(s.Refusals) > 0 })
-	if w := s.Waits[0]; w.Resource != s.Locks[0] || w.To.Before(w.From) || s.Refusals[0].Count < 1 {
-		t.Errorf("the first wait is %+v, and the first refusals %+v", w, s.Refusals[0])
+	s := until(t, d, "a finished wait", func(s demo.Status) bool { return len(s.Waits) > 0 })
+	if w := s.Waits[0]; w.Resource != s.Locks[0] || w.To.Before(w.From) {
+		t.Errorf("the first wait is %+v", w)
 	}
 	if len(s.Healed) != 1 || s.Healed[0].Name != "cut" || s.Healed[0].Target != "n2" || s.Healed[0].Until.Before(s.Healed[0].Since) {
 		t.Errorf("the healed faults are %+v", s.Healed)

@@ -12,13 +12,6 @@ type Waited struct {
 	From, To         time.Time
 }
 
-// Refusals is a series of failed attempts to acquire a lock, by any workers.
-type Refusals struct {
-	Resource string
-	From, To time.Time
-	Count    int
-}
-
 // Renewal is a successful renewal of a worker's lock by its watchdog.
 type Renewal struct {
 	Worker, Resource string
@@ -31,15 +24,11 @@ type HealedFault struct {
 	Until time.Time
 }
 
-// seriesGap is the longest pause within a series of [Refusals].
-const seriesGap = 300 * time.Millisecond
-
 // history has what happened beside the visits in the last [insideWindow], each list in the
 // order of its ends. It is safe for concurrent use.
 type history struct {
 	mu       sync.Mutex
 	waits    []Waited
-	refusals map[string][]Refusals // by resource
 	renewals []Renewal
 	healed   []HealedFault
 }
@@ -66,25 +55,6 @@ func (h *history) addRenewal(worker, resource string) {
 	h.renewals = recent(h.renewals, func(r Renewal) time.Time { return r.At })
 }
 
-func (h *history) addRefusal(resource string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	now := time.Now()
-	series := h.refusals[resource]
-	// A series is cut after a second, so that the start of a chart never lies far within one.
-	if n := len(series) - 1; n >= 0 && now.Sub(series[n].To) <= seriesGap && now.Sub(series[n].From) < time.Second {
-		series[n].To = now
-		series[n].Count++
-		return
-	}
-
-	if h.refusals == nil {
-		h.refusals = make(map[string][]Refusals)
-	}
-	series = append(series, Refusals{resource, now, now, 1})
-	h.refusals[resource] = recent(series, func(r Refusals) time.Time { return r.To })
-}
-
 // addHealed records the faults that were active before a change, and are not after it.
 func (h *history) addHealed(before, after []ActiveFault) {
 	h.mu.Lock()
@@ -97,14 +67,11 @@ func (h *history) addHealed(before, after []ActiveFault) {
 	}
 }
 
-// fill copies the history into a status that has its locks.
+// fill copies the history into a status.
 func (h *history) fill(s *Status) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s.Waits = slices.Clone(h.waits)
 	s.Renewals = slices.Clone(h.renewals)
 	s.Healed = slices.Clone(h.healed)
-	for _, name := range s.Locks {
-		s.Refusals = append(s.Refusals, h.refusals[name]...)
-	}
 }

@@ -31,12 +31,8 @@ type Hold struct {
 	Holder string
 	// Until is when the lease ends unless it is renewed, zero for a key without expiry.
 	Until time.Time
-	// Passing means that the lock changed hands while the nodes were read, so their replies are inconsistent.
-	Passing bool
 	// Votes are by the names of [Status.Voters], and empty in a mode with a service.
 	Votes map[string]Vote
-	// Others has the owner of each [VoteOther], by node.
-	Others map[string]string
 }
 
 // Voters are the nodes on which the present mode keeps its locks.
@@ -85,7 +81,6 @@ func (d *Demo) Look(ctx context.Context) Status {
 	defer cancel()
 
 	before := d.Status()
-	began := time.Now()
 	if info, _ := before.Mode.Info(); info.Service != "" {
 		if r := d.presentRound(); r != nil && r.started.Equal(before.Since) {
 			before.Holds = r.holds()
@@ -100,20 +95,13 @@ func (d *Demo) Look(ctx context.Context) Status {
 		return s
 	}
 
-	moved := make(map[string]bool)
-	for i := range s.Inside {
-		if v := &s.Inside[i]; v.From.After(began) || v.To.After(began) {
-			moved[v.Resource] = true
-		}
-	}
-
 	s.Holds = make(map[string]Hold, len(before.Locks))
 	for i, name := range before.Locks {
 		copies := make(map[string]lockCopy, len(voters))
 		for j, n := range voters {
 			copies[n.Name] = read[j][i]
 		}
-		s.Holds[name] = holdOf(copies, d.checker.leased(name), moved[name])
+		s.Holds[name] = holdOf(copies, d.checker.leased(name))
 	}
 	return s
 }
@@ -179,7 +167,7 @@ func readCopies(ctx context.Context, n *node.Node, locks []string) []lockCopy {
 
 // holdOf counts the votes. Without a quorum it falls back on leased: a lock stays valid for its
 // TTL even if the nodes that granted it have died.
-func holdOf(copies map[string]lockCopy, leased Hold, moved bool) Hold {
+func holdOf(copies map[string]lockCopy, leased Hold) Hold {
 	ends := make(map[string][]time.Time)
 	for _, c := range copies {
 		if c.vote == VoteOther {
@@ -189,7 +177,6 @@ func holdOf(copies map[string]lockCopy, leased Hold, moved bool) Hold {
 
 	h := leased
 	quorum := len(copies)/2 + 1
-	h.Passing = moved
 	for owner, until := range ends {
 		if len(until) >= quorum {
 			slices.SortFunc(until, time.Time.Compare)
@@ -201,12 +188,6 @@ func holdOf(copies map[string]lockCopy, leased Hold, moved bool) Hold {
 	for name, c := range copies {
 		if c.vote == VoteOther && c.owner == h.Holder {
 			c.vote = VoteHolder
-		}
-		if c.vote == VoteOther {
-			if h.Others == nil {
-				h.Others = make(map[string]string)
-			}
-			h.Others[name] = c.owner
 		}
 		h.Votes[name] = c.vote
 	}

@@ -79,9 +79,8 @@ type Status struct {
 	// Inside are the visits of the last seconds, at most 2000; those that are
 	// on come last.
 	Inside []Visit
-	// Waits, Refusals, Renewals and Healed go back as far. Waits that still last are in Workers.
+	// Waits, Renewals and Healed go back as far. Waits that still last are in Workers.
 	Waits    []Waited
-	Refusals []Refusals
 	Renewals []Renewal
 	Healed   []HealedFault
 	// Sale is the current flash sale, of the first product if there are several.

@@ -87,7 +87,6 @@ func naiveWay(ctx context.Context, w *worker, resource, item string, patience ti
 			break
 		}
 		orphans.step(own)
-		w.demo.history.addRefusal(resource)
 		if err != nil {
 			w.blocked(ctx, resource, err)
 		} else if now := time.Now(); now.Sub(looked) > time.Second {
@@ -174,10 +173,7 @@ func (w *worker) acquire(ctx context.Context, resource string, ttl, patience tim
 	if err != nil {
 		return nil, err
 	}
-	refused := func(_ string, reason error) {
-		w.demo.history.addRefusal(resource)
-		w.blocked(ctx, resource, reason)
-	}
+	refused := func(_ string, reason error) { w.blocked(ctx, resource, reason) }
 	renewed := func(_ string, _ time.Duration, err error) {
 		if err == nil {
 			w.demo.history.addRenewal(w.name, resource)

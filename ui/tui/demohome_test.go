@@ -93,6 +93,25 @@ func TestTheDemoHasARowAndALaneForEachLock(t *testing.T) {
 	}
 }
 
+func TestAMessageDoesNotMoveTheLanes(t *testing.T) {
+	s, _ := demoScreen(t, 80, 24, demoWell())
+	s.press("F", "k", "1")
+	s.mustShow("n1 killed", "CONTENTION:")
+	for _, name := range demoWell().Locks {
+		if strings.Count(s.view(), name) != 2 {
+			t.Errorf("%s has lost its lane:\n%s", name, s.view())
+		}
+	}
+}
+
+func TestLocksThatTheDemoCannotNameKeepTheirPolledHolds(t *testing.T) {
+	s := newScreen(t, 120, 36, plain, Config{Lab: &fakeLab{status: demoStatus()}})
+	s.tick()
+	s.load(snapshotOf(demoWell()))
+	s.mustShow("─ Holds ─")
+	s.mustNotShow("Critical sections")
+}
+
 func TestTheFreeRowsOfAnEarlierScenarioGo(t *testing.T) {
 	const freeLock = "inventory:sku:55-0192"
 	s, l := demoScreen(t, 80, 24, demoWell())

@@ -132,6 +132,10 @@ func watchDemo(
 	f.Settings.Look.Match = nil
 	// They share this machine with everything else: one that is late is not down.
 	f.Settings.Timeout = max(f.Settings.Timeout, time.Second)
+	// They have few keys, and on a busy machine the usual budget would hide new locks for seconds.
+	if f.Settings.From("scan-budget").Kind != settings.FromFlag {
+		f.Settings.Look.ScanBudget = 1
+	}
 	in, err := f.Open(f.Settings.ReadOnly)
 	if err != nil {
 		return err

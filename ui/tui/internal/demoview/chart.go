@@ -65,14 +65,6 @@ func (m *demoStatus) charts(locks []lockRow) []lanes.Chart {
 		for i := range l.visits {
 			c.Holds = append(c.Holds, m.hold(l.visits[i], l.visits[i+1:]))
 		}
-		for _, r := range m.Refusals {
-			if r.Resource == l.name && r.To.After(m.Since) {
-				c.Refusals = append(c.Refusals, lanes.Refusal{
-					Period: lanes.Period{From: r.From, To: r.To},
-					Count:  r.Count,
-				})
-			}
-		}
 		return c
 	})
 }

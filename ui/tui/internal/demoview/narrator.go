@@ -41,7 +41,7 @@ func (v *View) explanationLines(sc *screen.Context, h int) []string {
 	if !v.Known {
 		return []string{sc.MessageLine(sc.Dim, starting)}
 	}
-	for _, withResults := range []bool{true, false} {
+	for _, withResults := range []bool{!v.InSale(), false} { // those of a sale are on its own screen
 		p := v.explanationPanel(sc, withResults)
 		if p.least <= h {
 			lines, _ := p.draw(h)
@@ -57,14 +57,20 @@ func (v *View) Lanes(keys []string, nodes lanes.Chart, charts []lanes.Chart, o l
 	m := &v.shown
 	charts = slices.Clone(charts)
 	waiting := make([][]string, len(charts))
+	knowsAny := false
 	for i, key := range keys {
 		at := slices.IndexFunc(m.locks, func(l lockRow) bool { return l.hasKey(key) })
 		if at < 0 {
 			continue
 		}
+		knowsAny = true
 		charts[i] = m.charts(m.locks[at : at+1])[0]
 		charts[i].Now = nodes.Now
 		waiting[i] = workerNames(m.locks[at].waiting)
+	}
+
+	if !knowsAny { // PostgreSQL has only a hash of each name, and a group has no single lock
+		return "Holds", lanes.Strips(nodes, charts, o)
 	}
 
 	named := 3

@@ -11,7 +11,7 @@ import (
 type Extras struct {
 	// Narrator has the panel and the lanes, unless it is nil.
 	Narrator screen.Narrator
-	// QueuesFirst gives room to WAITERS and to the TTL's bar before AGE, and none to holders that may come later.
+	// QueuesFirst gives room to WAITERS and to the TTL's bar before AGE, and before long names of holders.
 	QueuesFirst bool
 	// OmitsPrefix leaves out the prefix that all keys share, also where there is room for it.
 	OmitsPrefix bool
