@@ -21,6 +21,7 @@ func (k *Lock) Detach() error {
 	if err := k.Err(); err != ErrDetached {
 		return err
 	}
+	k.uncountLease()
 	k.locker.schedule.clear(&k.alarm)
 	resume := k.excludeRenewals()
 	resume()

@@ -85,7 +85,7 @@ func (s subscription) deliveries(ctx context.Context) iter.Seq[delivery] {
 // receive reads one PubSub, which reconnects by itself after an isolated error.
 // It reports whether another PubSub is to take over.
 func (s subscription) receive(ctx context.Context, yield func(delivery) bool, o *outage) bool {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(node.Yielding(ctx))
 	sub := s.server.Subscribe(ctx) // connects with the first channel, below
 	x := exchange{replied: make(chan struct{}, 1)}
 	var helpers sync.WaitGroup

@@ -97,7 +97,7 @@ func testPattern(pkg fs.FS) (string, error) {
 func writeOverlay(dir string, files map[string]string) (string, error) {
 	replace := make(map[string]string)
 	for name, text := range files {
-		replace[name] = filepath.Join(dir, name)
+		replace[name] = filepath.Join(dir, strings.ReplaceAll(name, "/", "-")) // it may be in a package below
 		if err := os.WriteFile(replace[name], []byte(text), 0o600); err != nil {
 			return "", err
 		}

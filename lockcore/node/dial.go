@@ -24,7 +24,7 @@ func (o Options) tlsFor(t target) *tls.Config {
 // dialing settles TLS for a target, and returns options whose dialer does it.
 func (n *Node) dialing(o Options, t *target) Options {
 	c := o.tlsFor(*t)
-	t.tls, o.Dialer = c, o.dialer(c)
+	t.tls, o.Dialer = c, n.dialer(o.Dialer, c)
 	if o.Via != nil {
 		o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
 			return n.tunnel(ctx, network, addr, c)
@@ -37,25 +37,22 @@ func (n *Node) dialing(o Options, t *target) Options {
 // itself, since go-redis' own way to do it does not heed a context, and since
 // the certificate has to be for the address that is dialed: of a cluster or
 // behind sentinels that is not the one of the URL.
-func (o Options) dialer(c *tls.Config) func(ctx context.Context, network, addr string) (net.Conn, error) {
-	dial := o.Dialer
+func (n *Node) dialer(dial dialFunc, c *tls.Config) dialFunc {
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
 	}
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if c != nil {
+			return n.gateTo(addr).connect(ctx, connector{
+				dial:    func(ctx context.Context) (net.Conn, error) { return dial(ctx, network, addr) },
+				encrypt: func(ctx context.Context, raw net.Conn) (net.Conn, error) { return handshake(ctx, raw, addr, c) },
+			})
+		}
 		raw, err := dial(ctx, network, addr)
 		if err != nil {
 			return nil, &StageError{Dial, err}
 		}
-		if c == nil {
-			return raw, nil
-		}
-		conn, err := handshake(ctx, raw, addr, c)
-		if err != nil {
-			raw.Close()
-			return nil, &StageError{TLS, err}
-		}
-		return withSocket(conn, raw), nil
+		return raw, nil
 	}
 }
 

@@ -1,0 +1,164 @@
+// Package tlstest puts a TLS proxy with faults in front of a server. It has no sockets, so it works on fake time.
+package tlstest
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"dlock/demo/lab/labtest"
+)
+
+// Never is a delay that no test outlasts.
+const Never = 1000 * time.Hour
+
+// Conduct is how a [Proxy] treats a new connection. The zero value is healthy.
+type Conduct struct {
+	Refuses, HangsUp bool
+	// BeforeTLS and BeforeLogin are silences, which end early only if the client closes the connection.
+	BeforeTLS, BeforeLogin time.Duration
+	RoundTrip              time.Duration
+}
+
+// Proxy has a certificate for 127.0.0.1. It is safe for concurrent use.
+type Proxy struct {
+	// Client is the configuration that trusts the proxy.
+	Client *tls.Config
+
+	server  *tls.Config
+	backend func(context.Context) (net.Conn, error)
+
+	mu      sync.Mutex
+	conduct Conduct
+	accepts []time.Time
+	open    int
+}
+
+// New returns a healthy proxy.
+func New(t testing.TB, backend func(context.Context) (net.Conn, error)) *Proxy {
+	t.Helper()
+	ca := labtest.NewAuthority(t)
+	pair, err := tls.X509KeyPair(ca.Issue(t, "127.0.0.1", time.Hour))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &Proxy{
+		Client:  &tls.Config{RootCAs: ca.Pool()},
+		server:  &tls.Config{Certificates: []tls.Certificate{pair}},
+		backend: backend,
+	}
+}
+
+// Set changes the conduct for later connections.
+func (p *Proxy) Set(c Conduct) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.conduct = c
+}
+
+// Handshakes returns when each connection was accepted on which the client has begun TLS.
+func (p *Proxy) Handshakes() []time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.accepts)
+}
+
+// Open counts the connections that neither side has closed.
+func (p *Proxy) Open() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.open
+}
+
+func (p *Proxy) locked(do func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	do()
+}
+
+// Dial has the form of net.Dialer.DialContext.
+func (p *Proxy) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
+	var c Conduct
+	p.locked(func() { c = p.conduct })
+	if !sleep(ctx, c.RoundTrip) {
+		return nil, ctx.Err()
+	}
+	if c.Refuses {
+		return nil, errors.New("connection refused")
+	}
+
+	client, near := net.Pipe()
+	far, server := net.Pipe()
+	life, end := context.WithCancel(context.Background())
+	accepted := time.Now()
+	p.locked(func() { p.open++ })
+	go func() {
+		carry(far, near, c.RoundTrip/2, func() { p.locked(func() { p.accepts = append(p.accepts, accepted) }) }, end)
+		p.locked(func() { p.open-- })
+	}()
+	go carry(near, far, c.RoundTrip/2, func() {}, func() {})
+	go p.serve(life, server, c)
+	return client, nil
+}
+
+func (p *Proxy) serve(life context.Context, raw net.Conn, c Conduct) {
+	defer raw.Close()
+	conn := tls.Server(raw, p.server)
+	if c.HangsUp || !sleep(life, c.BeforeTLS) || conn.Handshake() != nil || !sleep(life, c.BeforeLogin) {
+		return
+	}
+	backend, err := p.backend(life)
+	if err != nil {
+		return
+	}
+	defer backend.Close()
+	go func() {
+		_, _ = io.Copy(conn, backend)
+		_ = raw.Close()
+	}()
+	_, _ = io.Copy(backend, conn)
+}
+
+// carry is one direction of a connection. Like a socket, it takes bytes that the other end does not yet read.
+func carry(to, from net.Conn, delay time.Duration, onFirst, onEnd func()) {
+	type packet struct {
+		data []byte
+		due  time.Time
+	}
+	packets := make(chan packet, 1024)
+	go func() {
+		defer to.Close()
+		for p := range packets {
+			time.Sleep(time.Until(p.due))
+			_, _ = to.Write(p.data) // the other direction ends too
+		}
+	}()
+
+	defer onEnd()
+	defer close(packets)
+	first := sync.OnceFunc(onFirst)
+	buffer := make([]byte, 32<<10)
+	for {
+		n, err := from.Read(buffer)
+		if err != nil {
+			return
+		}
+		first()
+		packets <- packet{slices.Clone(buffer[:n]), time.Now().Add(delay)}
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
