@@ -111,27 +111,35 @@ func (a *App) reverseLocks() cmd {
 	return a.fillLocks()
 }
 
-// toProblem moves to the next (d = 1) or previous (d = -1) lock with a problem.
+// toProblem moves to the next (d = 1) or previous (d = -1) lock with a problem. It wraps at both ends of the list.
 func (a *App) toProblem(d int) cmd {
 	v := a.locks
-	v.MovedAt = a.now
-	joint := a.fleet.joint()
-	if joint && a.fleet.toProblem(d) {
-		return nil
+	from := v.Cursor
+	rows := v.Length()
+	isProblem := v.Problem
+	choose := func(i int) { v.Move(i - v.Cursor) }
+	if a.fleet.joint() {
+		from = a.fleet.cursor
+		rows = a.fleet.length()
+		isProblem = a.fleet.isProblem
+		choose = a.fleet.choose
 	}
-	for i := v.Cursor + d; !joint && i >= 0 && i < v.Length(); i += d {
-		if v.Problem(i) {
-			v.Move(i - v.Cursor)
+	if a.inOverview() && d > 0 { // no row is selected, so the first one is next
+		from--
+	}
+
+	for step := 1; step <= rows; step++ {
+		i := (from + step*d + rows) % rows
+		if isProblem(i) {
+			v.MovedAt = a.now
+			choose(i)
 			return nil
 		}
 	}
-	if d > 0 {
-		return a.tell("no problems below; press N to search up")
+	if !v.Filter.Empty() {
+		return a.tell("no problem matches the filter")
 	}
-	if a.conf.Lab != nil { // n starts a sale there
-		return a.tell("no problems above; type :next-trouble to search down")
-	}
-	return a.tell("no problems above; press n to search down")
+	return a.tell("no listed lock has a problem")
 }
 
 func (a *App) toggleFolding() cmd {

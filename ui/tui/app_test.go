@@ -472,13 +472,19 @@ func TestNodeEventsOutliveLockEvents(t *testing.T) {
 
 func TestTroubleKeys(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
-	s.press("n", "n", "n", "n", "n", "n")
+	s.press("n", "n", "n", "n", "n")
 	if l := s.app.locks.SelectedLock(&s.app.shown); !l.Has(inspect.Leftover) {
 		t.Fatalf("stopped at %s", l.State)
 	}
 	s.press("N")
 	if l := s.app.locks.SelectedLock(&s.app.shown); l.State != inspect.Unknown {
 		t.Fatalf("went back to %s", l.State)
+	}
+	for keys, want := range map[string]int{"G n": 0, "g N": 5, "g N n": 0} {
+		s.press(strings.Fields(keys)...)
+		if s.app.locks.Cursor != want {
+			t.Errorf("%s leads to row %d, want %d", keys, s.app.locks.Cursor, want)
+		}
 	}
 }
 

@@ -27,7 +27,7 @@ func withHighFinding(locks ...*inspect.Lock) inspect.Snapshot {
 	return s
 }
 
-func TestNodesViewPointsToTheFindingsAndHasTheQuorumOnce(t *testing.T) {
+func TestNodesViewPointsToTheFindingsAndHasTheMarginOnce(t *testing.T) {
 	t.Parallel()
 	for _, size := range [][2]int{{60, 16}, {80, 24}, {120, 36}} {
 		s := newScreen(t, size[0], size[1], plain, Config{})
@@ -35,8 +35,8 @@ func TestNodesViewPointsToTheFindingsAndHasTheQuorumOnce(t *testing.T) {
 		s.press("2")
 		s.mustShow("press 4", "n5   red")
 		s.mustNotShow("evicts", "Persistence")
-		if strings.Count(s.view(), "quorum 3") != 1 {
-			t.Errorf("want the quorum once:\n%s", s.view())
+		if strings.Count(s.view(), "quorum 3: tolerates") != 1 {
+			t.Errorf("want the margin once:\n%s", s.view())
 		}
 		s.press("4")
 		s.mustShow("n5 evicts any key")

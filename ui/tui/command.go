@@ -108,7 +108,7 @@ func filterOptions(a *App, begun string) []string {
 	case field == "state" && a.view == viewNodes:
 		all = prefixed(field+":", filter.NodeStateWords)
 	case field == "state":
-		all = prefixed(field+":", filter.StateWords)
+		all = prefixed(field+":", filter.StateWords())
 	case field == "flag":
 		all = prefixed(field+":", slices.Concat(filter.SignWords, filter.FlagWords))
 	case field == "node":

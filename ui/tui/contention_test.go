@@ -121,8 +121,8 @@ func TestATracedClientHasOneColour(t *testing.T) {
 		}
 		used = append(used, colours...)
 	}
-	if len(coloursOf(row, "●")) > 0 {
-		t.Errorf("healthy votes have a colour: %q", row)
+	if !slices.Equal(slices.Compact(coloursOf(row, "●")), coloursOf(row, ".11")) {
+		t.Errorf("the votes lack the colour of their holder: %q", row)
 	}
 }
 
@@ -200,9 +200,9 @@ func TestWaitersAreNoneOnlyInAnUnbrokenTrace(t *testing.T) {
 
 func TestATraceLeavesTheNamesOfTheNodes(t *testing.T) {
 	t.Parallel()
-	const names = "n1 n2 n3 n4 n5 VOTES"
+	const names = "n1 n2 n3 n4 n5 NEED 3"
 	for _, key := range []string{contendedKey, "lock:order:payment:20261103"} {
-		for _, size := range [][2]int{{110, 36}, {120, 36}, {200, 50}} {
+		for _, size := range [][2]int{{111, 36}, {120, 36}, {200, 50}} {
 			s := newScreen(t, size[0], size[1], plain, Config{})
 			for _, traced := range []bool{false, true} {
 				snap := contendedAt(0, traced)

@@ -13,7 +13,7 @@ const watchRestart = 500 * time.Millisecond
 
 // demoExtras are what the demo adds to the table of locks.
 func (vs *viewSet) demoExtras() lockview.Extras {
-	return lockview.Extras{Narrator: vs.demo, QueuesFirst: true, OmitsPrefix: true}
+	return lockview.Extras{Narrator: vs.demo, QueuesFirst: true, OmitsPrefix: true, AlwaysShowsVotes: true}
 }
 
 // followDemo runs after each status of the demo. The view of locks is the first screen unless it has nothing to show.

@@ -110,7 +110,7 @@ func TestFaultsAreAlwaysVisible(t *testing.T) {
 			s.press(v)
 			s.mustShow("3 FAULTS")
 		}
-		s.mustShow("demo: ", "redlock+fence", "✗", "will be paused")
+		s.mustShow("demo: ", "redlock+fence", "4/5 up", "will be paused")
 	}
 }
 

@@ -50,7 +50,7 @@ func TestAgeOfASplitLockIsTheSameInRowAndDetail(t *testing.T) {
 		l.HeldSince, l.History = c.heldSince, []inspect.Event{{At: ago(13 * time.Second), Kind: inspect.WentSplit, Token: tokenA}}
 		s := newScreen(t, 200, 36, plain, Config{})
 		s.load(onNodes(5, &l))
-		s.mustShow("●  ●  ◆  ◆  ○  2/5     " + c.row)
+		s.mustShow("●  ●  ◆  ◆  ○   has 2   " + c.row)
 		s.press("enter")
 		s.mustShow(c.detail)
 	}

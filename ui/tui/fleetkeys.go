@@ -104,15 +104,13 @@ func (a *App) lastReleaser() *App {
 // in names the deployment at the end of a phrase, if there are several.
 func (a *App) in() text.Safe { return fn.OnlyIf(a.fleet != nil, " in "+a.name()) }
 
-// toProblem moves to the next or previous lock with a problem, and reports whether there is one.
-func (f *fleet) toProblem(d int) bool {
-	for i := f.cursor + d; i >= 0 && f.extend(i+1); i += d {
-		if r := f.rows[i]; f.apps[r.Deployment].locks.Problem(r.Row) {
-			f.choose(i)
-			return true
-		}
+// isProblem reports whether row i of the merged list is a lock with a problem, or stands for some.
+func (f *fleet) isProblem(i int) bool {
+	if !f.extend(i + 1) {
+		return false
 	}
-	return false
+	r := f.rows[i]
+	return f.apps[r.Deployment].locks.Problem(r.Row)
 }
 
 // message says the worst that there is to say of the nodes of any deployment.

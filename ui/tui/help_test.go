@@ -8,7 +8,7 @@ import (
 func TestTheHelpOfTheTableBeginsWithFewKeysAndItsWords(t *testing.T) {
 	s := loaded(t, 80, 24, Config{})
 	s.press("?")
-	s.mustShow("COMMON KEYS", "force-release a lock", "trace holders and waiters", "SPLIT", "keeps changing hands", "RELEASED")
+	s.mustShow("COMMON KEYS", "force-release a lock", "trace holders and waiters", "SPLIT", "HELD", "FREE")
 	s.mustNotShow("next preset filter", "by waiters", "CONVOY")
 	s.press("pgdown")
 	s.mustShow("next preset filter")

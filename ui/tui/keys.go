@@ -81,6 +81,14 @@ func (b *binding) triggersIn(v view) []string {
 	return b.keysIn(v)
 }
 
+// howTo says what to press or type.
+func (b *binding) howTo() text.Safe {
+	if len(b.keys) == 0 {
+		return "type :" + text.Clean(b.name)
+	}
+	return "press " + text.Clean(b.keys[0])
+}
+
 func (b *binding) whyOff(a *App) text.Safe {
 	if b.off == nil {
 		return ""

@@ -37,6 +37,6 @@ func TestWNamesTheTraceIfWaitersAreUnknown(t *testing.T) {
 	s := newScreen(t, 80, 24, plain, traceable(new([][]string)))
 	s.load(sampledLock(nil))
 	s.press("w")
-	s.mustShow("waiters unknown for 1 lock", "Press o to trace the waiters")
+	s.mustShow("waiters unknown for 1 held lock", "Press o to trace the waiters")
 	s.mustNotShow("No locks match")
 }

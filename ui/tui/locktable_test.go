@@ -37,7 +37,7 @@ func (s *testScreen) lineWith(part string) string {
 
 func TestRowHasHolderTTLAndVotesAtEverySize(t *testing.T) {
 	t.Parallel()
-	for nodes, votes := range map[int]string{1: "", 5: "(● *){5}", 9: "((● *){9}|9/9)", 11: "(● +)*11/11"} {
+	for nodes, votes := range map[int]string{1: "", 5: "(● *){5}", 9: "((● *){9}|9/9)", 11: "((● +){11}|11/11)"} {
 		row := regexp.MustCompile(`● HELD .*:42 +w-7:4411 +27s[ ━╸─]*` + votes)
 		snap := onNodes(nodes, plainLock("lock:orders:settlement:eu-west:42", strings.Repeat("h", nodes), 27500*time.Millisecond))
 		snap.Locks[0].Owners[0].Name = "w-7:4411"
@@ -105,15 +105,15 @@ func TestWaitersHaveAColumnOnceAnyAreKnown(t *testing.T) {
 			t.Errorf("want the columns %s:\n%s", want, s.view())
 		}
 	}
-	titles("STATE LOCK HOLDER TTL n1 n2 n3 n4 n5 VOTES AGE")
+	titles("STATE LOCK HOLDER TTL n1 n2 n3 n4 n5 NEED 3 AGE")
 	s.press("W")
-	titles("STATE LOCK HOLDER TTL n1 n2 n3 n4 n5 VOTES AGE WAITERS▼")
+	titles("STATE LOCK HOLDER TTL n1 n2 n3 n4 n5 NEED 3 AGE WAITERS▼")
 	s.press("L")
 	l = plainLock("lock:b", "hhhhh", time.Minute)
 	l.Waiters = inspect.Known(0)
-	titles("STATE LOCK▲ HOLDER TTL n1 n2 n3 n4 n5 VOTES AGE WAITERS")
+	titles("STATE LOCK▲ HOLDER TTL n1 n2 n3 n4 n5 NEED 3 AGE WAITERS")
 	l = plainLock("lock:b", "hhhhh", time.Minute)
-	titles("STATE LOCK▲ HOLDER TTL n1 n2 n3 n4 n5 VOTES AGE WAITERS")
+	titles("STATE LOCK▲ HOLDER TTL n1 n2 n3 n4 n5 NEED 3 AGE WAITERS")
 }
 
 func TestSimilarNamesStayDifferent(t *testing.T) {

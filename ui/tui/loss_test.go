@@ -29,7 +29,7 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 			l.History = []inspect.Event{{At: ago(4 * time.Second), Kind: inspect.Released, Key: l.ID.Key, Token: tokenA, Text: c.end}}
 			snap.Locks, snap.Events = append(snap.Locks, &l), append(snap.Events, l.History...)
 		}
-		word := "RELEASED"
+		word := "FREE"
 		if c.said != "" {
 			word = "LOST"
 		}
@@ -80,7 +80,7 @@ func TestLocksThatAreGoneAreToldInTheWordsOfTheirRows(t *testing.T) {
 	s := newScreen(t, 170, 36, plain, Config{})
 	s.load(snap)
 	s.mustShow("4 locks  2 LOST   1 LOST?")
-	s.mustNotShow(", no problems", "EXPIRED", "RELEASED")
+	s.mustNotShow(", no problems", "EXPIRED", "FREE")
 	s.press("3")
 	s.mustShow(" lost when n1 restarted, within the last 6s (", " lost when n2 and n3 restarted; the remaining copies were deleted",
 		" possibly evicted, within the last 7s; the holder may still be running")

@@ -13,15 +13,15 @@ import (
 func TestARisingCountIsNotShownAsChangingHands(t *testing.T) {
 	t.Parallel()
 	ofCount := []string{"● HELD", "lock:a keeps changing its value", "changes a minute"}
-	ofHolders := []string{"ACTIVE", "lock:a keeps changing hands", "handovers a minute"}
+	ofHolders := []string{"lock:a keeps changing hands", "handovers a minute"}
 	for name, c := range map[string]struct {
 		countsUp     bool
 		acquisitions int
 		want, not    []string
 	}{
 		"a rising count":      {true, 0, ofCount, ofHolders},
-		"other numbers":       {false, 0, []string{"ACTIVE"}, ofCount},
-		"traced acquisitions": {true, 3, ofHolders, ofCount},
+		"other numbers":       {false, 0, []string{"● HELD"}, ofCount[1:]},
+		"traced acquisitions": {true, 3, ofHolders, ofCount[1:]},
 	} {
 		s := newScreen(t, 120, 36, plain, Config{})
 		for second := range 12 {
@@ -41,7 +41,7 @@ func TestARisingCountIsNotShownAsChangingHands(t *testing.T) {
 			s.load(snap)
 		}
 		if c.acquisitions > 0 { // the summary then describes the present hold
-			c.want = []string{"ACTIVE", "handovers a minute"}
+			c.want = []string{"handovers a minute"}
 		}
 		s.mustShow(c.want...)
 		for _, words := range c.not {

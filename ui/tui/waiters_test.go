@@ -148,7 +148,7 @@ func TestPolledLocksRankFirstAmongPlainLocks(t *testing.T) {
 	s.inspector.SetVisible([]string{"lock:job:00", "lock:job:01", "lock:job:02"})
 
 	s.until("all locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 40 })
-	s.want("waiters unknown for 40 locks", "!NO PROBLEMS", "!no problems", "!action None needed", "!nobody")
+	s.want("waiters unknown for 40 held locks", "!NO PROBLEMS", "!no problems", "!action None needed", "!nobody")
 	s.until("both polled locks", func(snap inspect.Snapshot) bool {
 		for _, l := range snap.Locks {
 			if l.LikelyAwaited() && !slices.Contains(polled, l.ID.Key) {
@@ -181,13 +181,13 @@ func TestLongHoldsAreMarkedOldestFirst(t *testing.T) {
 		s.set(key, fmt.Sprintf(`{"owner":"web-1","lockedAt":%q}`, time.Now().Add(-age).UTC().Format(time.RFC3339)), time.Hour)
 	}
 	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 3 })
-	s.want(`LONG-HELD lock:c .* LONG-HELD lock:b .* HELD lock:a`, "waiters unknown for 3 locks", "long hold lock:c", "!NO PROBLEMS", "!(?i)check")
+	s.want(`LONG-HELD lock:c .* LONG-HELD lock:b .* HELD lock:a`, "waiters unknown for 3 held locks", "long hold lock:c", "!NO PROBLEMS", "!(?i)check")
 	s.app.setFilter("is:stuck")
 	if !slices.Equal(s.keys(), []string{"lock:c", "lock:b"}) {
 		t.Errorf("is:stuck shows %v", s.keys())
 	}
 	s.app.setFilter("is:waiting")
-	s.want("waiters unknown for 3 locks")
+	s.want("waiters unknown for 3 held locks")
 }
 
 func TestStuckPolledLockIsLikelyBlocking(t *testing.T) {
@@ -257,7 +257,11 @@ func TestHotLockKeepsItsRowAndRaisesNoAlarm(t *testing.T) {
 		l.State, l.Owners[0].Holds, l.Findings = state, false, []inspect.Finding{{ID: "hot", Severity: inspect.Low}}
 		s := &serverScreen{testScreen: newScreen(t, 80, 24, plain, Config{}), test: t}
 		s.load(onNodes(5, plainLock("lock:b", "hhhhh", time.Minute), l))
-		s.want("2 locks", "ACTIVE lock:a .* HELD lock:b", "!SPLIT|PARTIAL|RELEASED|EXPIRED")
+		word := "HELD"
+		if state == inspect.Expired {
+			word = "FREE"
+		}
+		s.want("2 locks", word+" lock:a .* HELD lock:b", "!SPLIT|PARTIAL|EXPIRED")
 		s.press("down")
 		s.want("This lock changes hands", "!Stop")
 	}
@@ -274,7 +278,7 @@ func TestHeaderCountsTheWaitersOfAllLocks(t *testing.T) {
 	long, short := awaited("lock:a", 2, 12*time.Second), awaited("lock:b", 3, 2*time.Second)
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(onNodes(5, short))
-	s.mustShow("1 lock in use   3 clients waiting", "NO PROBLEMS")
+	s.mustShow("1 lock   3 clients waiting", "NO PROBLEMS")
 	s.load(onNodes(5, long, short))
-	s.mustShow("2 locks in use   5 clients waiting, longest 12s", "> ● HELD suspect  lock:a")
+	s.mustShow("2 locks   5 clients waiting, longest 12s", "> ● HELD suspect  lock:a")
 }

@@ -28,6 +28,8 @@ type Glyphs struct {
 	Hold, Begin, Renewed, Less, More, Stopped, Brief, Several text.Safe
 	// a folded group, and the heights of a sparkline from none to most
 	Group, Levels text.Safe
+	// one client in a queue
+	Waiter text.Safe
 	// the end of what was cut
 	Ellipsis text.Safe
 }
@@ -81,6 +83,7 @@ func unicodeGlyphs() Glyphs {
 		Ellipsis:    ellipsis,
 		Group:       "▸",
 		Levels:      "▁▂▃▄▅▆▇",
+		Waiter:      "▮",
 	}
 }
 
@@ -133,6 +136,7 @@ func asciiGlyphs() Glyphs {
 		Ellipsis:    "~",
 		Group:       "+",
 		Levels:      "_.:=#",
+		Waiter:      "|",
 	}
 }
 

@@ -126,5 +126,5 @@ func (c Census) HiddenWaiters() text.Safe {
 		return ""
 	}
 	share := onlyIf(c.hints.hidden < c.Locks, text.Count(c.hints.hidden)+" of ")
-	return "waiters unknown for " + share + Plural(c.Locks, "lock", "locks")
+	return "waiters unknown for " + share + Plural(c.Locks, "held lock", "held locks")
 }

@@ -166,7 +166,7 @@ func (v *View) filterHelp(sc *screen.Context, w int) []string {
 		{"!orders", "exclude matches; ! negates any term"},
 		{`"a b"`, "text with spaces"},
 		{"is:", oneOf(filter.Presets)},
-		{"state:", oneOf(filter.StateWords)},
+		{"state:", oneOf(filter.StateWords())},
 		{"flag:", oneOf(filter.SignWords, filter.FlagWords)},
 		{"owner:web", "holder name or token contains the text"},
 		{"node:n2", "stored on this node"},

@@ -18,7 +18,7 @@ func TestSearchingTheHelpFindsTheLegend(t *testing.T) {
 		{5, "votes", "one more failure loses quorum"},
 		{5, "votes", "not marked if due to outages"},
 		{5, "votes", "no known quorum"},
-		{1, "active", "keeps changing hands"},
+		{1, "free", "recently released"},
 		{5, "degraded", "with no redundancy left"},
 		{1, "statuses", "holders wait for each other"},
 		{1, "▼", "about to expire"},

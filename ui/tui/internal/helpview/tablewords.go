@@ -35,6 +35,7 @@ func tableColumns(sc *screen.Context) [][]term {
 	if sc.ASCII {
 		times = "x"
 	}
+	twoWaiters := text.Repeat(sc.Glyph.Waiter, 2)
 	return [][]term{
 		{
 			{"STATE", "the lock's status; problems and suspects are listed first", true},
@@ -75,7 +76,11 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"no " + sc.Glyph.Renewing, "no renewal observed", true},
 			{"0s?", "TTL elapsed; not verified", true},
 		},
-		{{"VOTES", "the nodes that store the holder's token", redlock}},
+		{
+			{"VOTES", "the nodes that store the holder's token", redlock},
+			{"NEED 3", "the quorum: a holder needs three votes", redlock},
+			{"has 2", "the votes of a lock that lacks some", redlock},
+		},
 		{{"NODE", "the cluster node that has the key", sc.Several || sc.Target().Topology == inspect.Cluster}},
 		{
 			{"AGE", "how long the holder has had the lock", true},
@@ -88,7 +93,8 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"?", "unknown", true},
 			{"none", "no client is waiting", true},
 			{"likely", "clients seem to be polling for the lock", true},
-			{"6 for 2m", "six clients, the first of them for 2m", true},
+			{twoWaiters + " 9s", "one mark for each client in the queue, and the longest wait", true},
+			{"8" + twoWaiters, "a queue of eight", true},
 			{".17 " + times + "3", "three waiters at the address that ends in .17", redis},
 			{"9s ago", "when a trace last saw them", redis},
 			{"gave up", "a client stopped trying without getting the lock", redis},

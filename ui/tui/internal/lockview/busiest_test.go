@@ -8,11 +8,11 @@ import (
 	"dlock/ui/tui/internal/tuitest"
 )
 
-func TestTheSummaryDoesNotCallALockFreeWhoseRowSaysActive(t *testing.T) {
+func TestTheSummarySaysThatAFreeBusyLockIsBetweenTwoHolds(t *testing.T) {
 	l := busyLock(0).WithHeard(inspect.Heard{At: tuitest.Now, Continuous: true})
 	v := new(View)
 	sc := show(v, snapshotAt(0, l), 120, 36)
-	tuitest.LineWith(t, tableLines(v, sc), "ACTIVE")
+	tuitest.LineWith(t, tableLines(v, sc), "FREE")
 	got := new(infoPanel).heldBy(sc, l)
 	if got != "is between two holds" {
 		t.Error(got)

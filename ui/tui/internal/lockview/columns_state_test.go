@@ -26,7 +26,7 @@ func TestABusyLockHasTheVotesOfTheLastRefresh(t *testing.T) {
 		ln := draw.NewLine(30)
 		drawVotes(sc, ln, &l, 30)
 		_, badge := stateOf(sc, &l)
-		if strings.ReplaceAll(ln.String(), " ", "") != want || badge != "● ACTIVE" {
+		if strings.ReplaceAll(ln.String(), " ", "") != want || badge != "○ FREE" {
 			t.Errorf("%s: %s %s", votes, badge, ln)
 		}
 	}
@@ -35,7 +35,7 @@ func TestABusyLockHasTheVotesOfTheLastRefresh(t *testing.T) {
 func TestALockIsBusyUntilAHoldLasts(t *testing.T) {
 	const lastBegins = 60
 	handovers := new(screen.Handovers)
-	var labels []string
+	var busy []bool
 	for second := range 80 {
 		began := min(second-second%3, lastBegins)
 		l := heldLock("lock:a")
@@ -49,37 +49,15 @@ func TestALockIsBusyUntilAHoldLasts(t *testing.T) {
 		handovers.Note(s.Locks, s.At)
 		sc := tuitest.ContextOf(&s, 120, 36)
 		sc.Handovers = handovers
+		busy = append(busy, sc.ChangesHands(l))
 		_, badge := stateOf(sc, l)
-		labels = append(labels, string(badge))
-	}
-	want := slices.Concat(slices.Repeat([]string{"● ACTIVE"}, 60), slices.Repeat([]string{"● HELD"}, 10))
-	if !slices.Equal(labels[10:], want) {
-		t.Error(labels)
-	}
-}
-
-func TestABusyLockThatStaysFreeGetsAHollowDot(t *testing.T) {
-	const freedAt = 30
-	handovers := new(screen.Handovers)
-	var labels []string
-	for second := range freedAt + 11 {
-		l := heldLock("lock:a")
-		l.Owners[0].Token = fmt.Sprint(tuitest.TokenA, second)
-		l.HeldSince = after(second)
-		if second >= freedAt {
-			l = endedLock("lock:a", freedAt)
-			l.History = []inspect.Event{{Kind: inspect.Released}}
+		if (badge == "○ FREE") != (l.State == inspect.Expired) {
+			t.Errorf("at %d s, a lock that is %s is %s", second, l.State, badge)
 		}
-		s := snapshotAt(second, l)
-		handovers.Note(s.Locks, s.At)
-		sc := tuitest.ContextOf(&s, 120, 36)
-		sc.Handovers = handovers
-		_, badge := stateOf(sc, l)
-		labels = append(labels, string(badge))
 	}
-	want := strings.Repeat("● ACTIVE ", 4) + strings.Repeat("○ RELEASED ", 6) + "○ RELEASED"
-	if strings.Join(labels[freedAt:], " ") != want {
-		t.Error(labels[freedAt:])
+	want := slices.Concat(slices.Repeat([]bool{true}, 60), slices.Repeat([]bool{false}, 10))
+	if !slices.Equal(busy[10:], want) {
+		t.Error(busy)
 	}
 }
 
@@ -115,7 +93,7 @@ func TestALockThatNoPollFoundHeldNamesItsTracedHolder(t *testing.T) {
 	}
 }
 
-func TestAnActiveLockKeepsItsLabelWhateverItsNote(t *testing.T) {
+func TestABusyLockHasOnlyTheNotesThatLast(t *testing.T) {
 	suspect := &rankedCase{current: true}
 	leader := new(rankedCase)
 	leader.Conclusion = inspect.SeemsLeader
@@ -123,11 +101,11 @@ func TestAnActiveLockKeepsItsLabelWhateverItsNote(t *testing.T) {
 		want   string
 		change func(*row)
 	}{
-		{"● ACTIVE", func(r *row) { r.lock.Flags = []inspect.Flag{inspect.NoExpiry} }},
-		{"● ACTIVE", func(r *row) { r.asked = leader }},
-		{"● ACTIVE muted", func(r *row) { r.lock.Muted = true }},
-		{"ACTIVE suspect", func(r *row) { r.asked = suspect }},
-		{"ACTIVE suspect", func(r *row) {
+		{"● HELD", func(r *row) { r.lock.Flags = []inspect.Flag{inspect.NoExpiry} }},
+		{"● HELD", func(r *row) { r.asked = leader }},
+		{"● HELD muted", func(r *row) { r.lock.Muted = true }},
+		{"● HELD suspect", func(r *row) { r.asked = suspect }},
+		{"○ FREE suspect", func(r *row) {
 			r.asked = suspect
 			r.lock.State = inspect.Expired
 		}},

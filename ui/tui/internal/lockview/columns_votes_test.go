@@ -32,19 +32,22 @@ func votedLock(answers string, state inspect.State, flags ...inspect.Flag) *insp
 	return &l
 }
 
-func TestTheColourOfTheVotesIsThatOfTheirQuorum(t *testing.T) {
+func TestEnoughVotesHaveTheColourOfTheirHolderAndTooFewThatOfTheAlarm(t *testing.T) {
 	sc := themedContext(t, "default", draw.Depth256)
+	holder := sc.HolderStyle("worker-7f9c:4411", sc.Plain)
+	unnamed := tuitest.PlainLock("lock:a", "hhhhh", time.Minute)
 	inHandover := votedLock("hhoff", inspect.Split)
 	inHandover.Findings = []inspect.Finding{{ID: evidence.FindingHot, Severity: inspect.Low}}
 	for name, c := range map[string]struct {
 		lock *inspect.Lock
 		want draw.Style
 	}{
-		"healthy":                 {votedLock("hhhhh", inspect.Held), sc.Calm},
-		"a node is down":          {votedLock("hhhhu", inspect.Held), sc.Calm},
-		"just after a race":       {votedLock("hhhoo", inspect.Held), sc.Calm},
+		"healthy":                 {votedLock("hhhhh", inspect.Held), holder},
+		"a token":                 {unnamed, sc.Plain},
+		"a node is down":          {votedLock("hhhhu", inspect.Held), holder},
+		"just after a race":       {votedLock("hhhoo", inspect.Held), holder},
 		"during a handover":       {inHandover, sc.Calm},
-		"no TTL on all nodes":     {votedLock("hhhhh", inspect.Held, inspect.NoExpiry), sc.Calm},
+		"no TTL on all nodes":     {votedLock("hhhhh", inspect.Held, inspect.NoExpiry), holder},
 		"degraded":                {votedLock("hhhff", inspect.Held, inspect.Degraded), sc.Look},
 		"no TTL on one node":      {votedLock("hffff", inspect.Partial, inspect.NoExpiry), sc.Severe},
 		"split":                   {votedLock("hhoof", inspect.Split), sc.Severe},
@@ -62,7 +65,11 @@ func TestTheColourOfTheVotesIsThatOfTheirQuorum(t *testing.T) {
 			}
 			strip.Add(st, glyph)
 		}
-		count := draw.NewLine(3).Add(c.want, text.Count(c.lock.Votes.Agree)+"/5")
+		countStyle := c.want
+		if c.want == holder {
+			countStyle = sc.Plain
+		}
+		count := draw.NewLine(3).Add(countStyle, text.Count(c.lock.Votes.Agree)+"/5")
 		for _, want := range []*draw.Line{strip, count} {
 			got := draw.NewLine(want.Width)
 			drawVotes(sc, got, c.lock, want.Width)
@@ -83,15 +90,23 @@ func TestAnotherTokenDiffersFromTheVotesOfADegradedLock(t *testing.T) {
 	}
 }
 
-func TestTheSelectedRowKeepsTheColourOfAMissingQuorum(t *testing.T) {
+func TestEnoughVotesStayPlainWith16Colours(t *testing.T) {
+	sc := themedContext(t, "default", draw.Depth16)
+	got := draw.NewLine(5)
+	drawVotes(sc, got, votedLock("hhhhh", inspect.Held), 5)
+	if got.String() != "●●●●●" {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestTheBarOfTheSelectedRowCoversOnlyItsName(t *testing.T) {
 	sc := themedContext(t, "default", draw.Depth256)
-	l := votedLock("hhfff", inspect.Partial)
-	ln := lockRow(sc, 10, l.ID, true)
-	drawVotes(sc, ln, l, 5)
-	got := ln.Add(sc.Plain, "age").String()
-	votes := draw.NewLine(2).Add(sc.Severe, "●●").String()
-	bar := draw.NewLine(3).Add(sc.Cursor, "age").String()
-	if !strings.Contains(got, votes) || !strings.HasSuffix(got, bar) {
+	r := row{lock: votedLock("hhfff", inspect.Partial)}
+	table, _ := new(View).columns(sc)
+	got := rowLine(sc, table, r.lock.ID, r, true)
+	bars := regexp.MustCompile(`\x1b\[7m([^\x1b]*)`).FindAllStringSubmatch(got, -1)
+	vote := draw.NewLine(1).Add(sc.Severe, "●").String()
+	if len(bars) != 1 || strings.TrimSpace(bars[0][1]) != "lock:a" || !strings.Contains(got, vote) {
 		t.Errorf("%q", got)
 	}
 }
@@ -135,7 +150,7 @@ func TestTheCountOfALostQuorumIsAnAlarmWith16Colours(t *testing.T) {
 	sc := themedContext(t, "default", draw.Depth16)
 	got := draw.NewLine(30)
 	drawVotes(sc, got, votedLock("hhfff", inspect.Partial), 30)
-	if want := draw.NewLine(3).Add(sc.Alarm, "2/5").String(); !strings.Contains(got.String(), want) {
+	if want := draw.NewLine(5).Add(sc.Alarm, "has 2").String(); !strings.Contains(got.String(), want) {
 		t.Errorf("%q lacks %q", got, want)
 	}
 }

@@ -13,6 +13,8 @@ type Extras struct {
 	Narrator screen.Narrator
 	// QueuesFirst gives room to WAITERS and to the TTL's bar before AGE, and before long names of holders.
 	QueuesFirst bool
+	// AlwaysShowsVotes gives the pane of votes to any selected lock, and not only to one whose votes are in trouble.
+	AlwaysShowsVotes bool
 	// OmitsPrefix leaves out the prefix that all keys share, also where there is room for it.
 	OmitsPrefix bool
 }

@@ -21,3 +21,12 @@ func TestARowThatOutlivesItsLockShowsTheNodesAsTheyAreNow(t *testing.T) {
 		tuitest.LineWith(t, tableLines(v, show(v, s, 80, 24)), c.want)
 	}
 }
+
+func TestFreeRowsAreCountedAlsoFarFromTheScreen(t *testing.T) {
+	locks := append(groupOfLocks("job", 100), endedLock("z:a", 0), endedLock("z:b", 0))
+	v := new(View)
+	show(v, snapshotAt(1, locks...), 80, 24)
+	if len(v.Rows) != 102 || v.counts.Rows.Locks != 102 {
+		t.Errorf("%d rows, %+v", len(v.Rows), v.counts.Rows)
+	}
+}

@@ -24,7 +24,7 @@ func TestThePanelOfARisingCountHasNoHoldTime(t *testing.T) {
 		c.CountsUp = true
 		return c, true
 	}
-	panel := fmt.Sprint(briefOf(sc, s.Locks[0]))
+	panel := fmt.Sprint(briefOf(sc, s.Locks[0], sc.Verdict(s.Locks[0])))
 	if !strings.Contains(panel, "keeps changing its value") || strings.Contains(panel, "hold time") {
 		t.Error(panel)
 	}

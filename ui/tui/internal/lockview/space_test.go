@@ -57,12 +57,14 @@ func TestHolderTTLVotesAndAgeOutlastTheColumnsOfGroups(t *testing.T) {
 	named.Owners[0].Name, named.Waiters = "billing-3", inspect.Known(1)
 	s := snapshotAt(0, append(groupOfLocks("lock:order", 60), named)...)
 	s.Target.Nodes = tuitest.Incident().Target.Nodes[:3]
+	s.Target.Quorum = 2
 	for w := 80; w <= 200; w += 10 {
 		v := &View{Folding: FoldAll}
 		lines := tableLines(v, show(v, s, w, 24))
-		for _, title := range []string{"HOLDER", "TTL", "VOTES", "AGE", "WAITERS"} {
+		for _, title := range []string{"HOLDER", "TTL", "AGE", "WAITERS"} {
 			tuitest.LineWith(t, lines[:1], title)
 		}
+		tuitest.LineWith(t, []string{strings.ReplaceAll(lines[1], "  ", "")}, "●●●")
 		tuitest.LineWith(t, lines[1:2], "━━")
 		tuitest.LineWith(t, lines[2:], "60 locks")
 	}

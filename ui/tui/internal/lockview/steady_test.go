@@ -243,12 +243,10 @@ func TestALongNameIsStillMarkedAsTheLastHolder(t *testing.T) {
 	}
 }
 
-func TestFreeRowsKeepNeitherWaitersNorTheBarBesideACutName(t *testing.T) {
+func TestAFewQueuesKeepNeitherWaitersNorTheBarBesideACutName(t *testing.T) {
 	for key, fits := range map[string]bool{"lock:a": true, "job-lock:default:monthlyStatements:west": false} {
-		v, locks := new(View), []*inspect.Lock{heldLock(key), endedLock("lock:b", 0), endedLock("lock:c", 0)}
-		for _, l := range locks {
-			l.Waiters = inspect.Known(0)
-		}
+		v, locks := new(View), []*inspect.Lock{heldLock(key), heldLock("lock:b"), heldLock("lock:c")}
+		locks[0].Waiters = inspect.Known(0)
 		table := strings.Join(tableLines(v, show(v, snapshotAt(1, locks...), 80, 24)), "\n")
 		if strings.Contains(table, "WAITERS") != fits || strings.Contains(table, "━") != fits {
 			t.Errorf("\n%s", table)
@@ -259,20 +257,44 @@ func TestFreeRowsKeepNeitherWaitersNorTheBarBesideACutName(t *testing.T) {
 func TestAColumnDoesNotComeAndGoWithHalfOfTheLocks(t *testing.T) {
 	v := new(View)
 	for step, c := range []struct {
-		held    int
+		queues  int
 		isShown bool
 	}{{2, true}, {1, false}, {2, false}, {3, true}, {2, true}} {
 		var locks []*inspect.Lock
 		for i, key := range []string{"job-lock:default:monthlyStatements:west", "lock:b", "lock:c", "lock:d"} {
-			locks = append(locks, endedLock(key, 0))
-			if i < c.held {
-				locks[i] = heldLock(key)
+			locks = append(locks, heldLock(key))
+			if i < c.queues {
 				locks[i].Waiters = inspect.Known(0)
 			}
 		}
 		table := strings.Join(tableLines(v, show(v, snapshotAt(20*step, locks...), 80, 24)), "\n")
 		if strings.Contains(table, "WAITERS") != c.isShown {
 			t.Errorf("step %d:\n%s", step, table)
+		}
+	}
+}
+
+func TestTheColumnsDoNotDependOnHowManyLocksAreFree(t *testing.T) {
+	v := new(View)
+	var first string
+	for step, held := range []int{4, 1, 1, 0, 0, 1, 3, 4} {
+		var locks []*inspect.Lock
+		for i, key := range []string{"job-lock:monthlyStatements", "lock:b", "lock:c", "lock:d"} {
+			l := releasedBy(key, "web-12:4711")
+			l.GoneAt = after(20 * step)
+			if i < held {
+				l = heldLock(key)
+				l.Owners[0].Name = "web-12:4711"
+				l.Waiters = inspect.Known(0)
+			}
+			locks = append(locks, l)
+		}
+		titles := tableLines(v, show(v, snapshotAt(20*step, locks...), 80, 24))[0]
+		if step == 0 {
+			first = titles
+		}
+		if titles != first {
+			t.Errorf("with %d held:\n%s\nat first:\n%s", held, titles, first)
 		}
 	}
 }

@@ -86,6 +86,7 @@ func (sc *Context) adviseWithoutAnswer(v *Verdict) {
 // traced such a lock, and was asked about it by name. Here a trace comes first, and the user may only
 // have moved the cursor over it.
 func (sc *Context) adviseWithoutAlarm(v *Verdict, steps []diagnosis.Step) {
+	v.NeedsNoAction = true
 	seesWaiters := v.Demand.Sight == inspect.SightAll
 	needsTrace := !seesWaiters || sc.hasOnlyOldTrace(v.Lock)
 	switch {

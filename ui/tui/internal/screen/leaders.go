@@ -14,10 +14,7 @@ func (sc *Context) addMissingLeaders(l *draw.Line) {
 	if len(missing) == 0 {
 		return
 	}
-	room := l.Room() - len("   ")
-	if sc.Counts.Trouble > 0 {
-		room -= len("  10 BLOCKING ")
-	}
+	room := sc.bannerRoom(l)
 	first := missing[0]
 	name := text.Name(first.Glob) + fn.OnlyIf(len(missing) > 1, " +"+text.Count(len(missing)-1))
 	length := fn.OnlyIf(first.MissingIsMinimum, sc.Glyph.AtLeast) + text.Steady(first.MissingFor(sc.Snap.At))

@@ -5,6 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/tui/internal/lockinfo"
 )
 
 // longestTurn is how long a hold or a gap may last before a lock no longer counts as busy.
@@ -31,7 +32,8 @@ func (sc *Context) hasNothingToReport(v *Verdict) bool {
 	hasAlarm := v.Class() != diagnosis.Other || seriousFinding(l) != nil || v.WasDeletedByOther()
 	isUnsettled := sc.Unsettled != nil && sc.Unsettled.ID == l.ID
 	hasDoubt := l.Muted || isUnsettled || sc.MayMissLocks() || sc.HolderState(l) != ""
-	return isHeldOrReleased(l) && hasPlainConclusion && !hasAlarm && !hasDoubt
+	isHeldOrFree := lockinfo.RowStatus(l).Name == inspect.StatusHeld || lockinfo.IsFree(l)
+	return isHeldOrFree && hasPlainConclusion && !hasAlarm && !hasDoubt
 }
 
 func (sc *Context) describeBusy(v *Verdict) {

@@ -1,0 +1,117 @@
+package lockview
+
+import (
+	"cmp"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+)
+
+// The cursor may rest on a healthy row, as it does after a release. The panel must then not read as if all were well.
+
+// concern says how much a panel has to report about its own subject.
+type concern uint8
+
+const (
+	isTrouble concern = iota // a problem, a suspect or the summary
+	hasAdvice
+	needsNoAction
+)
+
+func concernOf(v screen.Verdict) concern {
+	switch {
+	case v.Lock.Status().Problem(), v.Class() != diagnosis.Other:
+		return isTrouble
+	case v.NeedsNoAction, v.Action.Text == "":
+		return needsNoAction
+	}
+	return hasAdvice
+}
+
+// worstProblem is the first problem of the default order, whatever the filter.
+type worstProblem struct {
+	lock     *inspect.Lock // nil without a problem
+	isHidden bool          // by the filter
+}
+
+func (f *folder) worstProblem(locks []*inspect.Lock, matching []int) worstProblem {
+	members := f.members.Values
+	at := func(i int) worstProblem { return worstProblem{locks[i], !slices.Contains(matching, i)} }
+	for _, i := range f.ranked {
+		if members[i].problem && locks[i].Status().Problem() {
+			return at(i)
+		}
+	}
+
+	// The survey omits some problems, such as votes that a race explains.
+	worst := -1
+	for i := range members {
+		isWorse := members[i].problem && (worst < 0 || members[i].statusRank < members[worst].statusRank)
+		if isWorse && locks[i].Status().Problem() {
+			worst = i
+		}
+	}
+	if worst < 0 {
+		return worstProblem{}
+	}
+	return at(worst)
+}
+
+// trouble is the worst in a deployment, with the way to it. It has no text if nothing is wrong.
+type trouble struct {
+	words.Fact
+	isOfLock bool
+}
+
+// troubleOf is what the panel would be about if no row were selected.
+func (v *View) troubleOf(sc *screen.Context) trouble {
+	where := fn.OnlyIf(sc.Merged, " in "+sc.Deployment)
+	if v.worst.lock != nil && !v.summaryComesFirst(sc.Snap) {
+		return trouble{Fact: v.worst.fact(sc, where), isOfLock: true}
+	}
+	summary := sc.Summary()
+	if isCalm(summary) {
+		return trouble{}
+	}
+	what := summary.Head.Label + where
+	if summary.Do.Text == "" {
+		return trouble{Fact: words.Fact{Text: what + "."}}
+	}
+	return trouble{Fact: words.Fact{
+		Text:  what + ". " + summary.Do.Text,
+		Short: what + ". " + cmp.Or(summary.Do.Short, "Press esc for the summary."),
+	}}
+}
+
+func (p worstProblem) fact(sc *screen.Context, where text.Safe) words.Fact {
+	const longest = 30
+	key := sc.TruncateMiddle(screen.Live.Key(p.lock.ID.Key), longest)
+	what := words.StatusWord(lockdesc.StatusOf(p.lock)) + " on " + key + where
+	others := sc.Counts.Trouble - 1
+	more := fn.OnlyIf(others > 0, ", and "+words.Plural(others, "more problem", "more problems"))
+	how := sc.NextProblem
+	if p.isHidden {
+		how = "press esc to clear the filter"
+	}
+	return words.Fact{Text: words.Join(": ", what+more, how) + ".", Short: words.Join(": ", what, how) + "."}
+}
+
+// pointTo makes the trouble the action of a panel that needs none. A panel with advice of its own keeps that, and
+// gets a line for another lock's problem.
+func (p *infoPanel) pointTo(t trouble) {
+	switch {
+	case t.Text == "":
+	case p.concern == needsNoAction:
+		p.brief.Do = words.Fact{Kind: words.FactAction, Label: "action", Text: t.Text, Short: t.Short}
+		p.leastAction = ""
+	case p.concern == hasAdvice && t.isOfLock:
+		t.Label = "elsewhere"
+		p.brief.Facts = slices.Insert(p.brief.Facts, 0, t.Fact)
+	}
+}

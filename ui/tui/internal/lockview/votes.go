@@ -1,0 +1,96 @@
+package lockview
+
+import (
+	"dlock/inspect"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+)
+
+// The column VOTES.
+
+func voteColumn(sc *screen.Context, named bool) screen.VoteColumn {
+	name := func(n inspect.NodeStatus) text.Safe { return text.CleanMax(n.Name, 40) }
+	return screen.VoteColumn{Nodes: fn.Map(sc.Target().Nodes, name), Need: sc.Target().Quorum, Named: named}
+}
+
+// voteStyles gives enough votes the colour of their named holder, and too few that of the alarm.
+func voteStyles(sc *screen.Context, l *inspect.Lock) screen.VoteStyles {
+	verdict := l.CopyVerdict()
+	if verdict != inspect.CopiesSufficient {
+		return sc.QuorumStyles(verdict)
+	}
+	styles := screen.VoteStyles{Dots: faded(sc, l), Count: faded(sc, l)}
+	differsFromAlarms := sc.SeriesLen() == draw.SeriesColours // with 16 colours, some holders are magenta too
+	if differsFromAlarms && lockdesc.HoldersOf(l).First().IsKnown() {
+		styles.Dots = holderStyle(sc, l, styles.Dots)
+	}
+	return styles
+}
+
+// drawVotes draws as much as w cells allow: a vote under each node's name, a strip of votes, or their count.
+func drawVotes(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
+	end := ln.Used + w
+	styles := voteStyles(sc, l)
+	column := voteColumn(sc, true)
+	column.Named = !sc.Merged && w >= column.Width()
+	if !column.Named && len(column.Nodes) > min(w, screen.MaxStrip) {
+		ln.Add(styles.Count, sc.FitRight(lockdesc.VotesOf(l).Cell(), w))
+		return
+	}
+	column.Add(ln, func(node int) (draw.Style, text.Safe) { return voteOf(sc, l, node, styles.Dots) })
+	if column.Named {
+		count := voteCount(l, column.Need)
+		ln.To(end-text.Width(count)).Add(styles.Count, count)
+	}
+}
+
+// voteCount stands below the title's quorum, which is need. It is "" unless a hold lacks votes.
+func voteCount(l *inspect.Lock, need int) text.Safe {
+	votes := lockdesc.VotesOf(l)
+	hasNoKnownHold := votes.Agree == 0 || lacksQuorum(l) && l.HeldSince.IsZero()
+	switch {
+	case l.State == inspect.Expired, hasNoKnownHold, votes.Agree == votes.Of:
+		return ""
+	case votes.Need != need: // the title does not apply to this lock
+		return votes.Cell()
+	}
+	return "has " + words.Number(votes.Agree)
+}
+
+// answerOf is a node's answer as a vote. What a replica stores is its primary's, and no vote.
+func answerOf(sc *screen.Context, l *inspect.Lock, node int) inspect.Answer {
+	t := sc.Target()
+	a := l.Copies[node].Answer
+	if a != inspect.AnswerHeld {
+		return a
+	}
+	isReplica := t.Topology == inspect.Redlock && t.Nodes[node].State == inspect.NodeReplica
+	if isReplica || isRecoveredAttempt(l, node) {
+		return inspect.AnswerReplica
+	}
+	return a
+}
+
+// voteOf is the glyph of a node's vote. held is the style of a vote for the lock's first token.
+func voteOf(sc *screen.Context, l *inspect.Lock, node int, held draw.Style) (draw.Style, text.Safe) {
+	if node >= len(l.Copies) {
+		return sc.Plain, ""
+	}
+	a := answerOf(sc, l, node)
+	st, glyph := sc.AnswerGlyph(a)
+	switch a {
+	case inspect.AnswerHeld:
+		st = held
+	case inspect.AnswerOther:
+		if st == held { // three votes and two for another token would look like five
+			st = sc.Plain
+		}
+	case inspect.AnswerUnreachable:
+		st = sc.Plain // the header has the colour, once
+	}
+	return st, glyph
+}
