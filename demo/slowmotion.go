@@ -38,6 +38,7 @@ type Request struct {
 }
 
 const (
+	traceTTL = lockcore.DefaultTTL
 	// A round trip on one machine is too short to see, so the traced client gets a
 	// latency from this range for each node.
 	traceLatency, traceSpread = 25 * time.Millisecond, 40 * time.Millisecond
@@ -48,63 +49,21 @@ const (
 	longestTraceTimeout = 32 * traceTimeout
 )
 
-// tracer records one acquisition by a new client.
+// tracer records one acquisition by a new client, which leaves the lock to expire.
 type tracer struct {
 	resource string
-	ttl      time.Duration
-	options  []lockcore.Option
 	nodes    []tracedNode
-	// keep leaves the lock to expire.
-	keep bool
 }
 
 type tracedNode struct {
 	*lab.Node
-	cut  bool
-	slow time.Duration
+	cut bool
 }
 
-func (n tracedNode) reachable() bool { return n.State() == lab.Up && !n.cut }
-
-// SlowMotion acquires a lock of its own on the demo's Redis nodes, under the present faults, and
-// returns the attempt one event at a time. With fail, that client is cut off from so many
-// nodes that it gets no quorum.
-func (d *Demo) SlowMotion(ctx context.Context, fail bool) (Seen, error) {
-	d.breaking.Lock() // the faults stay as they are, and Stop waits
-	defer d.breaking.Unlock()
-	if d.life.Err() != nil {
-		return Seen{}, errStopped
-	}
-
-	t := tracer{resource: "slow-motion", ttl: d.present().ttl}
-	if !d.config.Quarantine {
-		t.options = append(t.options, lockcore.WithDurable())
-	}
-	for i, n := range d.lab.Nodes() {
-		cut, slow := d.links[i].State()
-		t.nodes = append(t.nodes, tracedNode{n, cut, slow})
-	}
-	if fail {
-		t.cutToMinority()
-	}
-
-	a, err := t.run(ctx, rand.New(rand.NewPCG(rand.Uint64(), 0)))
-	if err != nil {
-		return Seen{}, err
-	}
-	var seen Seen
-	seen.Lines, seen.Moments = a.moments(t.resource)
-	return seen, nil
-}
-
-// cutToMinority cuts the last links until the reachable nodes are one short of a quorum.
+// cutToMinority cuts the last links, so that the reachable nodes are one short of a quorum.
 func (t *tracer) cutToMinority() {
-	left := len(t.nodes) / 2
-	for i, n := range t.nodes {
-		if n.reachable() {
-			t.nodes[i].cut = left <= 0
-			left--
-		}
+	for i := lockcore.Quorum(len(t.nodes)) - 1; i < len(t.nodes); i++ {
+		t.nodes[i].cut = true
 	}
 }
 
@@ -119,7 +78,7 @@ func (t *tracer) run(ctx context.Context, r *rand.Rand) (Acquisition, error) {
 
 	for timeout := traceTimeout; ; timeout *= 2 {
 		a, err := t.attempt(ctx, timeout, latencies)
-		if err != nil || !t.disturbed(a) || 2*timeout > min(longestTraceTimeout, t.ttl*3/4) {
+		if err != nil || !t.disturbed(a) || 2*timeout > longestTraceTimeout {
 			return a, err
 		}
 	}
@@ -134,7 +93,6 @@ func (t *tracer) disturbed(a Acquisition) bool {
 		switch {
 		case r.Result == "", failed && !r.Replied && a.Releases[i].Result == "": // it waited too long to be sent
 			return true
-		case n.State() != lab.Up || n.slow > 0 || r.Result == resultQuarantined:
 		case n.cut:
 			if r.Result != resultTimeout { // the warm-up left no connection
 				return true
@@ -163,17 +121,17 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 		nodes = append(nodes, opened)
 	}
 
-	options := append([]lockcore.Option{
+	options := []lockcore.Option{
 		lockcore.WithOwner("alice"),
-		lockcore.WithTTL(t.ttl),
+		lockcore.WithTTL(traceTTL),
 		lockcore.WithNodeTimeout(timeout),
 		lockcore.WithWait(0),
 		lockcore.WithWatchdog(false),
-	}, t.options...)
+		lockcore.WithDurable(),
+	}
 	hooks := make([]traceHook, len(nodes))
-	for i, n := range t.nodes {
+	for i := range nodes {
 		hooks[i].released = make(chan struct{}, 1)
-		hooks[i].skipping = n.State() != lab.Up
 		nodes[i].Client().AddHook(&hooks[i])
 	}
 
@@ -183,7 +141,7 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 	}
 	for i, n := range t.nodes {
 		hooks[i].reset()
-		links[i].Slow(latencies[i] + n.slow)
+		links[i].Slow(latencies[i])
 		if n.cut {
 			links[i].Cut()
 		}
@@ -195,8 +153,8 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 func (t *tracer) measure(
 	ctx context.Context, locker *lockcore.Locker, hooks []traceHook, timeout time.Duration,
 ) (Acquisition, error) {
-	a := Acquisition{TTL: t.ttl.Truncate(time.Millisecond), Timeout: timeout}
-	a.Drift = (time.Duration(float64(t.ttl)*lockcore.DefaultDrift) + lockcore.DriftFloor).Truncate(time.Millisecond)
+	a := Acquisition{TTL: traceTTL, Timeout: timeout}
+	a.Drift = (time.Duration(float64(traceTTL)*lockcore.DefaultDrift) + lockcore.DriftFloor).Truncate(time.Millisecond)
 	start := time.Now()
 	lock, err := locker.Acquire(ctx, t.resource)
 	a.Elapsed = time.Since(start)
@@ -211,9 +169,6 @@ func (t *tracer) measure(
 			a.Elapsed = a.TTL - a.Drift - a.Validity
 			earliest = before.Add(-a.Elapsed)
 			latest = time.Now().Add(rounding - a.Elapsed)
-		}
-		if !t.keep {
-			_ = lock.Release(ctx) // or it expires
 		}
 	}
 
@@ -245,10 +200,8 @@ func (t *tracer) warmUp(
 	ctx context.Context, nodes []*node.Node, hooks []traceHook, options []lockcore.Option, wait time.Duration,
 ) (*lockcore.Locker, error) {
 	key := lockcore.Key(lockcore.DefaultPrefix, t.resource)
-	for i, n := range t.nodes {
-		if n.State() == lab.Up {
-			nodes[i].Client().Del(ctx, key, lockcore.CompanionKey(lockcore.DefaultPrefix, lockcore.FenceCompanion, key))
-		}
+	for _, n := range nodes {
+		n.Client().Del(ctx, key, lockcore.CompanionKey(lockcore.DefaultPrefix, lockcore.FenceCompanion, key))
 	}
 
 	locker, err := lockcore.New(nodes, options...)

@@ -9,67 +9,57 @@ import (
 	"time"
 
 	"dlock/demo"
-	"dlock/demo/lab"
 )
 
-func TestSlowMotionFollowsTheFaults(t *testing.T) {
+// traceStep runs a step of the tour that traces an attempt, and returns its outcome and the nodes that voted.
+func traceStep(t *testing.T, name string) (a *demo.Acquisition, voters string) {
+	t.Helper()
+	tour, err := demo.StartTour(t.Context(), demo.TourConfig{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = tour.Close() })
+	seen, err := tour.Do(t.Context(), stepNamed(name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	a = seen.Moments[len(seen.Moments)-1].Acquisition
+	var names []string
+	for _, r := range a.Requests {
+		if r.OK {
+			names = append(names, r.Node)
+		}
+	}
+	return a, strings.Join(names, " ")
+}
+
+func TestATracedAcquisitionAddsUp(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		faults   map[string]string
-		fail     bool
-		ok       string // the nodes that vote
-		acquired bool
-	}{
-		"healthy":      {ok: "n1 n2 n3 n4 n5", acquired: true},
-		"a minority":   {faults: map[string]string{"n1": "kill", "n4": "cut"}, ok: "n2 n3 n5", acquired: true},
-		"a majority":   {faults: map[string]string{"n1": "kill", "n2": "pause", "n4": "cut"}, ok: "n3 n5"},
-		"made to fail": {faults: map[string]string{"n2": "kill"}, fail: true, ok: "n1 n3"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			d := start(t, demo.Config{Kind: lab.Embedded, Workers: 1, Resources: 1, TTL: 10 * time.Second})
-			for node, fault := range c.faults {
-				if err := d.Inject(t.Context(), fault, node, 0); err != nil {
-					t.Fatal(err)
-				}
-			}
-			began := time.Now()
-			seen, err := d.SlowMotion(t.Context(), c.fail)
-			took := time.Since(began)
-			if err != nil {
-				t.Fatal(err)
-			}
-			a := seen.Moments[len(seen.Moments)-1].Acquisition
-			var ok []string
-			var votes []time.Duration
-			for _, r := range a.Requests {
-				if r.OK {
-					ok, votes = append(ok, r.Node), append(votes, r.Done)
-				}
-			}
-			if got := strings.Join(ok, " "); got != c.ok || a.Validity > 0 != c.acquired || !a.Decided || len(seen.Lines) != len(seen.Moments) {
-				t.Fatalf("%s voted, want %s: %+v", got, c.ok, a)
-			}
-			if !c.acquired {
-				for i, r := range a.Releases {
-					if r.Result == "" || r.OK != a.Requests[i].OK || r.Sent < a.Requests[i].Done {
-						t.Errorf("%+v was released by %+v", a.Requests[i], r)
-					}
-				}
-				if len(a.Releases) != 5 {
-					t.Errorf("%d releases", len(a.Releases))
-				}
-				return
-			}
-			// SlowMotion itself fails if the sum does not match the lock core's validity.
-			slices.Sort(votes)
-			if a.Drift != 102*time.Millisecond || a.Elapsed < votes[2] || a.Elapsed > took || a.Validity != a.TTL-a.Elapsed-a.Drift {
-				t.Errorf("the quorum came after %v, and all took %v: %+v", votes[2], took, a)
-			}
-			if c.faults["n4"] == "cut" {
-				checkEndsAtTheQuorum(t, seen)
-			}
-		})
+	a, voters := traceStep(t, "acquire")
+	if voters != "n1 n2 n3 n4 n5" || !a.Decided || a.Validity <= 0 {
+		t.Fatalf("%s voted: %+v", voters, a)
+	}
+	var votes []time.Duration
+	for _, r := range a.Requests {
+		votes = append(votes, r.Done)
+	}
+	slices.Sort(votes)
+	// The step itself fails if the sum does not match the lock core's validity.
+	if a.Drift != a.TTL/100+2*time.Millisecond || a.Elapsed < votes[2] || a.Validity != a.TTL-a.Elapsed-a.Drift {
+		t.Errorf("the quorum came after %v: %+v", votes[2], a)
+	}
+}
+
+func TestATracedFailureReleasesOnEveryNode(t *testing.T) {
+	t.Parallel()
+	a, voters := traceStep(t, "late-votes")
+	if voters != "n1 n2" || !a.Decided || a.Validity != 0 || len(a.Releases) != 5 {
+		t.Fatalf("%s voted: %+v", voters, a)
+	}
+	for i, r := range a.Releases {
+		if r.Result == "" || r.OK != a.Requests[i].OK || r.Sent < a.Requests[i].Done {
+			t.Errorf("%+v was released by %+v", a.Requests[i], r)
+		}
 	}
 }
 

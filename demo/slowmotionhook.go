@@ -22,9 +22,6 @@ type traceHook struct {
 	acquireHash      string
 	acquire, release roundTrip
 	last             *roundTrip
-	// skipping keeps the warm-up from a node that is down, where its release would be retried during
-	// the traced attempt.
-	skipping bool
 }
 
 // reset ends the warm-up.
@@ -34,7 +31,6 @@ func (h *traceHook) reset() {
 	h.acquire = roundTrip{}
 	h.release = roundTrip{}
 	h.last = nil
-	h.skipping = false
 }
 
 type roundTrip struct {
@@ -66,13 +62,9 @@ func (h *traceHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		}
 		h.mu.Lock()
 		trip := h.begin(script)
-		skipping := h.skipping
 		h.mu.Unlock()
 
-		err := redis.ErrClosed // which the lock core does not retry
-		if !skipping {
-			err = next(ctx, cmd)
-		}
+		err := next(ctx, cmd)
 		if trip != nil {
 			h.end(trip, script.Val(), err)
 		}
@@ -116,7 +108,7 @@ func (h *traceHook) begin(cmd *redis.StringCmd) *roundTrip {
 		h.release.sent = time.Now()
 		h.last = &h.release
 	default:
-		h.last = nil // a retry, or the upkeep of a quarantine
+		h.last = nil // a retry, or the upkeep of the node's marker
 	}
 	return h.last
 }
@@ -132,7 +124,7 @@ func locksKey(cmd *redis.StringCmd) bool {
 	})
 }
 
-const resultQuarantined, resultTimeout = "quarantined", "timeout"
+const resultTimeout = "timeout"
 
 func (t roundTrip) since(start time.Time, name string) Request {
 	if t.sent.IsZero() {
@@ -151,8 +143,6 @@ func (t roundTrip) since(start time.Time, name string) Request {
 	case code == "1" || code == "6":
 		r.Result = "OK"
 		r.OK = true
-	case code == "2" || code == "3":
-		r.Result = resultQuarantined
 	default:
 		r.Result = "not holder"
 	}

@@ -76,18 +76,14 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 			votes++
 			add(r.Done, "A node stores the key and replies OK (%d of %d required votes).", votes, need)
 		case len(replies) > 1 && replies[1].Result == r.Result: // one event with the next
-		case r.Result == resultTimeout:
-			add(r.Done, "A node that times out does not count as a vote. The timeout is much shorter than the TTL.")
-		case r.Replied:
-			add(r.Done, "A node that is quarantined or has another client's token does not vote for her.")
 		default:
-			add(r.Done, "An unreachable node cannot vote.")
+			add(r.Done, "A node that times out does not count as a vote. The timeout is much shorter than the TTL.")
 		}
 	}
 
 	if a.Validity > 0 {
 		if len(replies) > 0 {
-			add(lastDone(replies), "The other nodes reply or fail in the background. She already has a quorum.")
+			add(lastDone(replies), "The other nodes reply in the background. She already has a quorum.")
 		}
 		a.Decided = true
 		add(0, "Alice holds the lock, but for less than the TTL. "+
@@ -97,11 +93,7 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 
 	a.Decided = true
 	add(a.Elapsed, "The attempt fails: no quorum was reached in time. Alice does not enter the critical section.")
-	to := "every node"
-	if slices.ContainsFunc(a.Releases, func(r Request) bool { return r.Result == "" }) {
-		to = "every node that did not reject her"
-	}
-	add(lastDone(a.Releases), "She releases on %s, even those that timed out: they may have stored the key.", to)
+	add(lastDone(a.Releases), "She releases on every node, even those that timed out: they may have stored the key.")
 	return lines, moments
 }
 

@@ -35,9 +35,18 @@ type Step struct {
 
 	// main is the moment in which the title is true, counted from 0.
 	main int
+	// oneServer says that the step keeps its lock on the first node alone.
+	oneServer bool
 	// do reports line by line what it saw, and sets the stage's error if that differs from Text.
 	// It is a pointer so that steps can be compared.
 	do *func(*stage)
+}
+
+func (s Step) nodeCount() int {
+	if s.oneServer {
+		return 1
+	}
+	return tourNodes
 }
 
 // Seen is how a step went.
@@ -121,6 +130,14 @@ func (t *Tour) clearStage() {
 // URLs are the addresses of the tour's nodes, for whoever wants to look.
 func (t *Tour) URLs() []string { return t.lab.URLs() }
 
+// LockURLs are the nodes on which the present step keeps its locks. Among all five, a lock on one
+// server would seem to lack a quorum.
+func (t *Tour) LockURLs() []string {
+	t.telling.Lock()
+	defer t.telling.Unlock()
+	return t.URLs()[:Steps[t.status.Step].nodeCount()]
+}
+
 // Status tells how far the tour is. It does not wait for the step.
 func (t *Tour) Status() TourStatus {
 	t.telling.Lock()
@@ -178,7 +195,7 @@ func (t *Tour) play(ctx context.Context, step int, lease time.Duration) error {
 	t.tell(func(s *TourStatus) { *s = TourStatus{Seen: seenOf(step), Running: true} })
 	ctx, cancel := context.WithTimeout(ctx, tourPatience)
 	defer cancel()
-	t.stage = t.raise(ctx, uint64(step), lease)
+	t.stage = t.raise(ctx, step, lease)
 	if t.stage.err == nil {
 		(*Steps[step].do)(t.stage)
 	}

@@ -3,7 +3,9 @@ package demo_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -42,6 +44,11 @@ func tourThrough(t *testing.T, c demo.TourConfig, order []int) []demo.Seen {
 		if n := len(seen.Moments); n > 0 && demo.Steps[i].Name != "watchdog" && slices.ContainsFunc(seen.Moments[n-1].Votes, func(v demo.NodeVote) bool { return !v.Expires.IsZero() }) {
 			t.Errorf("%s ends on a picture whose keys expire", demo.Steps[i].Name)
 		}
+		if n := len(seen.Moments); n > 0 && demo.Steps[i].Name != "failover" { // that step has servers of its own
+			if shown := len(seen.Moments[n-1].Votes); len(tour.LockURLs()) != shown {
+				t.Errorf("%s shows %d nodes, and the live view reads %q", demo.Steps[i].Name, shown, tour.LockURLs())
+			}
+		}
 		all[i] = seen
 	}
 	left, leave := context.WithCancel(t.Context())
@@ -53,6 +60,17 @@ func tourThrough(t *testing.T, c demo.TourConfig, order []int) []demo.Seen {
 		t.Error("there is a step too many")
 	}
 	return all
+}
+
+func stepNamed(name string) int {
+	return slices.IndexFunc(demo.Steps, func(s demo.Step) bool { return s.Name == name })
+}
+
+func TestTheTourRefersToTheStepOnFencingByItsNumber(t *testing.T) {
+	want := fmt.Sprintf("in step %d,", stepNamed("fence")+1)
+	if text := demo.Steps[stepNamed("clock-jump")].Text; !strings.Contains(text, want) {
+		t.Errorf("%q lacks %q", text, want)
+	}
 }
 
 func seenTexts(seen demo.Seen) []string {
@@ -123,7 +141,7 @@ func TestTourFollowsRenewals(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = tour.Close() })
-	watchdog := slices.IndexFunc(demo.Steps, func(s demo.Step) bool { return s.Name == "watchdog" })
+	watchdog := stepNamed("watchdog")
 	var first time.Time
 	labtest.Eventually(t, "a later expiry", func() bool {
 		if time.Now().After(first) { // a busy machine may lose the lock, and needs another try

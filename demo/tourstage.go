@@ -29,17 +29,19 @@ type stage struct {
 	roles []Role
 }
 
-func (t *Tour) raise(ctx context.Context, step uint64, lease time.Duration) *stage {
+func (t *Tour) raise(ctx context.Context, step int, lease time.Duration) *stage {
 	s := &stage{
 		shop: &shop{
 			recorder: &recorder{kind: t.lab.Kind(), given: t.lab.Nodes(), ttl: lease},
 			ctx:      ctx,
 			resource: "tour:order",
 		},
-		tour: t, rand: rand.New(rand.NewPCG(t.config.Seed, step)), pace: t.config.Pace, unfollow: func() {},
+		tour: t, rand: rand.New(rand.NewPCG(t.config.Seed, uint64(step))), pace: t.config.Pace, unfollow: func() {},
 		roles: []Role{{Name: "alice", Does: "idle"}, {Name: "bob", Does: "idle"}},
 	}
-	s.nodes = s.addNodes("nodes", s.startNodes(tourNodes, s.kind)...)
+	s.startNodes(tourNodes, s.kind) // also resets those that the step does not use
+	s.given = s.given[:Steps[step].nodeCount()]
+	s.nodes = s.addNodes("nodes", s.given...)
 	s.cast()
 	return s
 }
@@ -59,7 +61,7 @@ func (s *stage) take(c *seller, ttl time.Duration, more ...lockcore.Option) {
 // settle has Alice acquire the lock and waits for the votes beyond her quorum too.
 func (s *stage) settle(ttl time.Duration, more ...lockcore.Option) {
 	s.take(s.alice, ttl, more...)
-	s.read(s.nodes, "aaaaa")
+	s.read(s.nodes, strings.Repeat("a", len(s.nodes)))
 }
 
 // onBareQuorum has Alice acquire the lock on the first three nodes alone.

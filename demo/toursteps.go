@@ -13,37 +13,42 @@ import (
 
 // What the steps of the tour do, in the order of [Steps].
 
-// inSlowMotion is a step that traces an attempt of Alice's. It adds all snapshots at once, since
-// the attempt is over already: the screen plays them at its own pace.
-func inSlowMotion(fail bool) func(*stage) {
-	return func(s *stage) {
-		t := tracer{
-			resource: s.resource,
-			ttl:      lockcore.DefaultTTL,
-			options:  []lockcore.Option{lockcore.WithDurable()},
-			keep:     true,
-		}
-		for _, n := range s.given {
-			t.nodes = append(t.nodes, tracedNode{Node: n})
-		}
-		if fail {
-			t.cutToMinority()
-		}
+func showOneKey(s *stage) {
+	s.take(s.alice, longLease)
+	s.say("a", "Alice stores the key with SET NX, which works only if it does not exist.")
 
-		var a Acquisition
-		s.do(func() (err error) {
-			if a, err = t.run(s.ctx, s.rand); err == nil && t.disturbed(a) {
-				return fmt.Errorf("%w: a node that Alice can reach did not reply in time", errTooSlow)
-			}
-			return err
-		})
-		if fail {
-			s.read(s.nodes, "-----")
-		}
-		if s.err == nil {
-			s.tour.tell(func(t *TourStatus) { t.Lines, t.Moments = a.moments(s.resource) })
-		}
-	}
+	s.refused()
+	s.is("bob", "REJECTED", "the key exists")
+	s.say("a", "Bob sends the same command, and is rejected. He must stay out.")
+
+	s.release(s.alice)
+	s.is("alice", "DONE", "")
+	s.is("bob", "idle", "")
+	s.say("-", "Alice finishes her work and deletes her key, which releases the lock.")
+
+	s.take(s.bob, longLease)
+	s.end("b", "Bob tries again, and acquires the lock.")
+}
+
+func showLease(s *stage) {
+	s.take(s.alice, s.ttl)
+	s.holds("alice", "until the TTL expires")
+	s.say("a", "Alice acquires the lock with a short TTL, and never releases it.")
+	s.expire("the TTL has run out")
+	s.end("-", "The TTL has expired. The lock is free again.")
+}
+
+func showRenewal(s *stage) {
+	s.settle(s.ttl, lockcore.WithWatchdog(true))
+	began := time.Now()
+	s.say("a", "Alice acquires the lock with the same short TTL and starts working.")
+
+	s.until("her work takes longer than the TTL", func() bool {
+		return time.Since(began) > s.ttl && s.alice.lock.Renewals() > 0
+	})
+	s.stillHolds(s.alice)
+	s.holds("alice", "renewed by the watchdog")
+	s.say("a", "Without renewal, the lock would have expired by now.") // the renewals stay visible
 }
 
 func showRefusal(s *stage) {
@@ -70,27 +75,6 @@ func showRefusal(s *stage) {
 	s.end("bbbbb", "Alice releases the lock, and the nodes grant it to Bob.")
 }
 
-func showLease(s *stage) {
-	s.take(s.alice, s.ttl)
-	s.holds("alice", "until the TTL expires")
-	s.say("aaaaa", "Alice acquires the lock with a short TTL, and never releases it.")
-	s.expire("validity time elapsed")
-	s.end("-----", "The TTL has expired. The lock is free again.")
-}
-
-func showRenewal(s *stage) {
-	s.settle(s.ttl, lockcore.WithWatchdog(true))
-	began := time.Now()
-	s.say("aaaaa", "Alice acquires the lock with the same short TTL and starts working.")
-
-	s.until("her work takes longer than the TTL", func() bool {
-		return time.Since(began) > s.ttl && s.alice.lock.Renewals() > 0
-	})
-	s.stillHolds(s.alice)
-	s.holds("alice", "renewed by the watchdog")
-	s.say("aaaaa", "Without renewal, the lock would have expired by now.") // the renewals stay visible
-}
-
 func showDeadHolder(s *stage) {
 	s.settle(s.ttl, lockcore.WithWatchdog(true))
 	s.partition(s.alice, 0)
@@ -102,6 +86,34 @@ func showDeadHolder(s *stage) {
 
 	s.bobTakesOver()
 	s.end("bbbbb", "Bob acquires the lock.")
+}
+
+// inSlowMotion is a step that traces an attempt of Alice's. It adds all snapshots at once, since
+// the attempt is over already: the screen plays them at its own pace.
+func inSlowMotion(fail bool) func(*stage) {
+	return func(s *stage) {
+		t := tracer{resource: s.resource}
+		for _, n := range s.given {
+			t.nodes = append(t.nodes, tracedNode{Node: n})
+		}
+		if fail {
+			t.cutToMinority()
+		}
+
+		var a Acquisition
+		s.do(func() (err error) {
+			if a, err = t.run(s.ctx, s.rand); err == nil && t.disturbed(a) {
+				return fmt.Errorf("%w: a node that Alice can reach did not reply in time", errTooSlow)
+			}
+			return err
+		})
+		if fail {
+			s.read(s.nodes, "-----")
+		}
+		if s.err == nil {
+			s.tour.tell(func(t *TourStatus) { t.Lines, t.Moments = a.moments(s.resource) })
+		}
+	}
 }
 
 func showMinority(s *stage) {
@@ -216,8 +228,6 @@ func showQuarantine(s *stage) {
 }
 
 func showTwoSteps(s *stage) {
-	s.nodes = s.nodes[:1]
-	s.need = 1
 	s.resource = "tour:report"
 	s.roles[0].Name = "carol"
 	server := s.nodes[0].client

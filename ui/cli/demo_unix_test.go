@@ -54,8 +54,8 @@ func TestNothingIsLeftOfTheDemo(t *testing.T) {
 					cmd.Env = append(os.Environ(), "TMPDIR="+temp, "TERM=xterm", "NO_COLOR=1", "GOTRACEBACK=none")
 					y := harness.StartTerminal(t, cmd)
 					if what == "--tour" {
-						y.Sees("validity = TTL")
-						y.Types(strings.Repeat("\x1b[C", 14)) // to step 15, which has a database
+						y.Sees("HOLDS tour:order")
+						y.Types(strings.Repeat("\x1b[C", 15)) // to step 16, which has a database
 					} else {
 						y.Sees("worker-")
 						y.Types("Fk1")

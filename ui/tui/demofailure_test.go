@@ -88,7 +88,7 @@ func TestDemoFailureKeys(t *testing.T) {
 
 func TestHelpOpensOnEveryDemoScreenBelowItsHeader(t *testing.T) {
 	for keys, listed := range map[string]string{
-		"": "change scenario", "a": "slow-motion acquisition", "c": "A node's clock jumps", "c 2": "last step", "F": "heal all", "m": "redlock+fence",
+		"": "change scenario", "c": "A node's clock jumps", "c 2": "last step", "F": "heal all", "m": "redlock+fence",
 	} {
 		for _, closes := range []string{"?", "esc", "q"} {
 			s := newScreen(t, 80, 24, plain, Config{Lab: &fakeLab{status: demoWell()}})

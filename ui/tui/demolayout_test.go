@@ -34,7 +34,7 @@ func recordedRun[T any](t testing.TB, name string) (run T) {
 	return run
 }
 
-// replayingLab has the recorded failures and acquisitions.
+// replayingLab has the recorded failures.
 type replayingLab struct {
 	*fakeLab
 	t testing.TB
@@ -42,14 +42,6 @@ type replayingLab struct {
 
 func (l replayingLab) Reproduce(_ context.Context, name string, fixed bool) (demo.Trace, error) {
 	return recordedRun[demo.Trace](l.t, fmt.Sprint(name, "-", fixed)), nil
-}
-
-func (l replayingLab) SlowMotion(_ context.Context, fail bool) (demo.Seen, error) {
-	name := "acquire"
-	if fail {
-		name = "late-votes"
-	}
-	return recordedRun[demo.Seen](l.t, "tour-"+name), nil
 }
 
 // layoutChecker finds cells that touch and text that is cut.
@@ -246,17 +238,6 @@ func TestDemoLayout(t *testing.T) {
 					s.press("right")
 				}
 				s.press("f")
-			}
-		}
-	})
-	t.Run("slow motion", func(t *testing.T) {
-		s := colouredDemo(t, demoKilled(1))
-		recordings := map[string]string{"a": "tour-acquire", "f": "tour-late-votes"}
-		for _, key := range slices.Sorted(maps.Keys(recordings)) {
-			s.press("a", key, "g")
-			for _, line := range recordedRun[demo.Seen](t, recordings[key]).Lines {
-				c.check(s, line)
-				s.press("right")
 			}
 		}
 	})

@@ -96,38 +96,6 @@ func TestRunningExamplesAreDrawnWhileNodesAreKilled(t *testing.T) {
 	}
 }
 
-// slowMotionRecorder keeps the last acquisition.
-type slowMotionRecorder struct {
-	*demo.Demo
-	seen demo.Seen
-	err  error
-}
-
-func (l *slowMotionRecorder) SlowMotion(ctx context.Context, fail bool) (demo.Seen, error) {
-	l.seen, l.err = l.Demo.SlowMotion(ctx, fail)
-	return l.seen, l.err
-}
-
-func TestRunningSlowMotionIsDrawnWhileNodesAreKilled(t *testing.T) {
-	labtest.LongOnly(t)
-	t.Parallel()
-	eachNodeCount(t, func(_ *testing.T, s *runningScreen) {
-		recorder := &slowMotionRecorder{Demo: s.demo}
-		s.app.backend.lab = recorder
-		s.history = "slow motion"
-		for hasKilled := true; hasKilled; {
-			s.pressAndPoll("a")
-			s.must(recorder.err)
-			s.stepThrough(len(recorder.seen.Lines), "right")
-
-			s.pressAndPoll("f")
-			s.must(recorder.err)
-			hasKilled = s.killNext()
-			s.stepThrough(len(recorder.seen.Lines), "right")
-		}
-	})
-}
-
 // inspectDemo makes the live view read the demo's nodes. The function that it returns refreshes the view.
 func (s *runningScreen) inspectDemo() (refresh func()) {
 	var nodes []*node.Node

@@ -33,8 +33,6 @@ func TestTheDemoInAShortPane(t *testing.T) {
 	s, _ := demoScreen(t, 160, 12, demoWell())
 	s.mustShow(demoWell().Locks...)
 
-	s = colouredDemo(t, demoWell())
-	s.resize(100, 12)
-	s.press("a")
+	s = slowMotionScreen(t, 100, 12, "acquire")
 	s.mustShow("n1", "n5")
 }

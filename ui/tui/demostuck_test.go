@@ -199,7 +199,7 @@ func TestTheKeysOfTheDemoLeaveAMenuThatDoesNotUseThem(t *testing.T) {
 }
 
 func TestTheKeysOfTheDemoMeanTheSameOnAllItsScreens(t *testing.T) {
-	for _, way := range []string{"5", "1", "1 g enter", "2", "3", "4", "a"} {
+	for _, way := range []string{"5", "1", "1 g enter", "2", "3", "4"} {
 		for key, want := range map[string]struct{ did, shown string }{
 			"b": {did: "stuck holder", shown: "HOLDER"},
 			"n": {did: "sale none false"},
@@ -237,9 +237,9 @@ func TestThePanelDoesNotReassureWhileTheGuideReportsACrash(t *testing.T) {
 func TestActionsWhoseKeysTheDemoTakesCanBeTyped(t *testing.T) {
 	s, _ := demoScreen(t, 120, 100, demoWell())
 	s.press("1", "?")
-	s.mustShow(":dismiss", ":next-trouble next problem", ":all", ":next-db")
+	s.mustShow(":dismiss", ":next-trouble next problem", ":next-db")
 	s.press("esc")
-	for _, name := range []string{"dismiss", "next-trouble", "all", "next-db"} {
+	for _, name := range []string{"dismiss", "next-trouble", "next-db"} {
 		s.app.runLine(name)
 		s.tick()
 		s.mustNotShow("unknown command", "is not available here")

@@ -265,7 +265,7 @@ func tourStatus() demo.TourStatus {
 	}
 	return demo.TourStatus{
 		Seen: demo.Seen{
-			Step: 5, Of: len(demo.Steps), Title: demo.Steps[5].Title, Text: demo.Steps[5].Text,
+			Step: 7, Of: len(demo.Steps), Title: demo.Steps[7].Title, Text: demo.Steps[7].Text,
 			Lines:   []string{"n3 and n5 are down.", "Alice's lock was extended on the other three."},
 			Moments: []demo.Moment{moment(4 * time.Second), moment(9 * time.Second)},
 		},

@@ -172,9 +172,6 @@ func (a *App) keyHints() []screen.Hint {
 		if b.name == "tour-again" {
 			hints = append(hints, screen.Hint{Key: a.styles.Glyph.UpDown, Word: "event", Weight: b.weight + 1})
 		}
-		if a.view == viewSlowMotion && b.group != groupDemo && b.group != groupLeave {
-			continue
-		}
 		if a.view == viewTour && b.group != groupTour && b.group != groupLeave && b.name != "locks" {
 			continue // a newcomer needs few keys; the help has the others
 		}

@@ -1,8 +1,8 @@
 package tui
 
 import (
-	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,8 +14,8 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// SlowMotion has three moments: the start, the first vote and the end.
-func (l *fakeLab) SlowMotion(_ context.Context, fail bool) (demo.Seen, error) {
+// slowMotionOf is a step of the tour with three moments: the start, the first vote and the end.
+func slowMotionOf(name string) demo.Seen {
 	const ms = time.Millisecond
 	ok := func(node string, sent, done time.Duration) demo.Request {
 		return demo.Request{Node: node, Sent: sent * ms, Done: done * ms, Result: "OK", Replied: true, OK: true}
@@ -25,48 +25,55 @@ func (l *fakeLab) SlowMotion(_ context.Context, fail bool) (demo.Seen, error) {
 	}
 	a := demo.Acquisition{
 		TTL: 10 * time.Second, Timeout: 100 * ms, Elapsed: 42 * ms, Drift: 102 * ms, Validity: 9856 * ms,
-		Requests: []demo.Request{ok("n1", 0, 30), ok("n2", 0, 42), {Node: "n3", Done: ms, Result: "unreachable"}, ok("n4", 0, 36), lost("n5", 0)},
+		Requests: []demo.Request{ok("n1", 0, 30), ok("n2", 0, 42), lost("n3", 0), ok("n4", 0, 36), lost("n5", 0)},
 	}
 	end := 100 * ms
-	if fail {
+	if name == "late-votes" {
 		a.Requests[3], a.Elapsed, a.Validity, end = lost("n4", 0), 100*ms, 0, 200*ms
 		a.Releases = []demo.Request{
-			ok("n1", 100, 130), ok("n2", 100, 142), {Node: "n3", Sent: 100 * ms, Done: 101 * ms, Result: "unreachable"}, lost("n4", 100), lost("n5", 100),
+			ok("n1", 100, 130), ok("n2", 100, 142), lost("n3", 100), lost("n4", 100), lost("n5", 100),
 		}
 	}
-	seen := demo.Seen{Lines: []string{"Requests sent.", "First vote received.", "Lock acquired."}}
+	at := slices.IndexFunc(demo.Steps, func(s demo.Step) bool { return s.Name == name })
+	seen := demo.Seen{
+		Step: at, Of: len(demo.Steps), Title: demo.Steps[at].Title, Text: demo.Steps[at].Text,
+		Lines: []string{"Requests sent.", "First vote received.", "Lock acquired."},
+	}
 	for _, a.Shown = range []time.Duration{0, 30 * ms, end} {
 		a.Decided = a.Shown == end
-		seen.Moments = append(seen.Moments, demo.Moment{Resource: "slow-motion", Need: 3, Acquisition: new(a)})
+		seen.Moments = append(seen.Moments, demo.Moment{Resource: "tour:order", Need: 3, Acquisition: new(a)})
 	}
-	return seen, l.err
+	return seen
 }
 
-func slowMotionScreen(t *testing.T, w, h int) (*testScreen, *fakeLab) {
-	l := &fakeLab{status: demoKilled(1)}
-	s := newScreen(t, w, h, plain, Config{Title: "demo", Lab: l})
+func slowMotionScreen(t *testing.T, w, h int, step string) *testScreen {
+	tour := &fakeTour{status: demo.TourStatus{Seen: slowMotionOf(step)}}
+	s := newScreen(t, w, h, plain, Config{Title: "tour", Tour: tour})
+	s.app.tour.Wanted = tour.status.Step
 	s.load(incident())
 	s.tick()
-	s.press("a")
-	return s, l
+	return s
 }
 
 func TestSlowMotionScreens(t *testing.T) {
 	for _, size := range [][2]int{{60, 16}, {80, 24}, {120, 36}} {
 		t.Run(fmt.Sprintf("%dx%d", size[0], size[1]), func(t *testing.T) {
-			s, _ := slowMotionScreen(t, size[0], size[1])
+			s := slowMotionScreen(t, size[0], size[1], "acquire")
 			var all strings.Builder
-			for _, keys := range []string{"right", "right", "f G"} {
-				s.press(strings.Fields(keys)...)
+			for range 2 {
+				s.press("down")
 				all.WriteString(s.view() + "\n")
 			}
+			s = slowMotionScreen(t, size[0], size[1], "late-votes")
+			s.press("G")
+			all.WriteString(s.view() + "\n")
 			golden.RequireEqual(t, all.String())
 		})
 	}
 }
 
 func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
-	s, l := slowMotionScreen(t, 80, 24)
+	s := slowMotionScreen(t, 80, 24, "acquire")
 	play := func() {
 		for range 10 {
 			s.now = s.now.Add(time.Second)
@@ -74,14 +81,14 @@ func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
 			s.view()
 		}
 	}
-	s.mustShow("Faults: kill n3.", "event 1 of 3", "0 of 5")
+	s.mustShow("event 1 of 3", "0 of 5")
 	s.press(" ")
 	play()
 	s.mustShow("PAUSED", "event 1 of 3")
-	s.press("right")
+	s.press("down")
 	s.mustShow("event 2 of 3", "OK after 30 ms", "1 of 5")
 	s.mustNotShow("42 ms", "9,856")
-	s.press("left", " ")
+	s.press("up", " ")
 	play()
 	s.mustShow("event 3 of 3", "3 of 5: quorum", "validity = TTL 10,000 − elapsed 42 − drift 102 = 9,856 ms")
 	for _, w := range []int{60, 99, 100, 200} {
@@ -98,15 +105,10 @@ func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
 			}
 		}
 	}
-	l.err = errBoom
-	s.press("a")
-	s.mustShow("Cannot record the attempt: boom")
-	s.press("esc")
-	s.mustShow("Explanation")
 }
 
 func TestSlowMotionAnnouncesAVoteOnceItIsCounted(t *testing.T) {
-	s, _ := slowMotionScreen(t, 80, 24)
+	s := slowMotionScreen(t, 80, 24, "acquire")
 	for range 60 {
 		s.now = s.now.Add(200 * time.Millisecond)
 		s.tick()
@@ -117,35 +119,4 @@ func TestSlowMotionAnnouncesAVoteOnceItIsCounted(t *testing.T) {
 		}
 	}
 	s.mustShow("Lock acquired.")
-}
-
-func TestTheDemoLeadsToTheTour(t *testing.T) {
-	asked := false
-	s := newScreen(t, 80, 24, plain, Config{Lab: &fakeLab{status: demoWell()}, Switch: func() { asked = true }})
-	s.load(incident())
-	s.tick()
-	s.mustShow("t tour", "c examples")
-	s.press("?")
-	s.mustShow("guided tour")
-	s.press("?", "t")
-	if !asked || !s.quit {
-		t.Errorf("the tour was asked for: %v, the screen has quit: %v", asked, s.quit)
-	}
-}
-
-func TestEscReturnsFromTheTourToTheDemo(t *testing.T) {
-	asked := false
-	s := newScreen(t, 80, 24, plain, Config{Tour: &fakeTour{status: tourStatus()}, Switch: func() { asked = true }})
-	s.app.tour.Wanted = 5
-	s.load(incident())
-	s.tick()
-	s.mustShow("esc demo", "next step")
-	s.press("1", "esc")
-	if asked || s.quit {
-		t.Fatal("esc in another view leaves the tour")
-	}
-	s.press("esc")
-	if !asked || !s.quit {
-		t.Errorf("the demo was asked for: %v, the screen has quit: %v", asked, s.quit)
-	}
 }

@@ -58,8 +58,6 @@ type Lab interface {
 	SetSale(ctx context.Context, m demo.Mode, faults bool) error
 	// Reproduce runs a classic failure, or its fix.
 	Reproduce(ctx context.Context, name string, fixed bool) (demo.Trace, error)
-	// SlowMotion records one acquisition.
-	SlowMotion(ctx context.Context, fail bool) (demo.Seen, error)
 	// BeforeRelease tells the demo's checker of a force-release.
 	BeforeRelease(token string)
 }

@@ -18,7 +18,7 @@ func TestTour(t *testing.T) {
 	s.load(incident())
 	s.tick()
 	// What was asked for is on the screen before it has begun.
-	s.mustShow("step 1 of 18", demo.Steps[0].Title)
+	s.mustShow("step 1 of 19", demo.Steps[0].Title)
 	s.press("right", "enter", "a", "left", "left", "left")
 	if want := []int{0, 1, 2, 2, 1, 0}; !slices.Equal(tour.did, want) {
 		t.Errorf("did %v, want %v", tour.did, want)
@@ -31,7 +31,7 @@ func TestTour(t *testing.T) {
 		t.Errorf("the last step is %d", at)
 	}
 	s.press("2", "esc")
-	s.mustShow("step 18 of 18")
+	s.mustShow("step 19 of 19")
 	s.press("1", "q")
 	if s.quit {
 		t.Error("q in another view quits")
@@ -47,10 +47,10 @@ func TestTourTellsWhatIsSeen(t *testing.T) {
 	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} {
 		tour.status.Running = true
 		s := newScreen(t, size[0], size[1], plain, Config{Title: "tour", Tour: tour})
-		s.app.tour.Wanted = 5
+		s.app.tour.Wanted = tourStatus().Step
 		s.load(incident())
 		s.tick()
-		s.mustShow("6. Two nodes fail", "other three.", "DOWN", "playing")
+		s.mustShow("8. Two nodes fail", "other three.", "DOWN", "playing")
 		tour.status.Running, tour.status.Err = false, errBoom
 		s.tick()
 		s.mustShow("Unexpected result: boom")
@@ -68,7 +68,7 @@ func TestTourCountsDownAndPauses(t *testing.T) {
 		}
 	}
 	s := newScreen(t, 80, 24, plain, Config{Title: "tour", Tour: tour})
-	s.app.tour.Wanted = 5
+	s.app.tour.Wanted = tourStatus().Step
 	s.load(incident())
 	// after shows the screen at a time since the start, whatever the keys have taken.
 	after := func(d time.Duration, want ...string) {
@@ -140,5 +140,36 @@ func TestTourLeavesAStep(t *testing.T) {
 	s.send(left)
 	if want := []int{0, 3}; !slices.Equal(tour.did, want) {
 		t.Errorf("did %v, want %v", tour.did, want)
+	}
+}
+
+func TestTheDemoLeadsToTheTour(t *testing.T) {
+	asked := false
+	s := newScreen(t, 80, 24, plain, Config{Lab: &fakeLab{status: demoWell()}, Switch: func() { asked = true }})
+	s.load(incident())
+	s.tick()
+	s.mustShow("t tour", "c examples")
+	s.press("?")
+	s.mustShow("guided tour")
+	s.press("?", "t")
+	if !asked || !s.quit {
+		t.Errorf("the tour was asked for: %v, the screen has quit: %v", asked, s.quit)
+	}
+}
+
+func TestEscReturnsFromTheTourToTheDemo(t *testing.T) {
+	asked := false
+	s := newScreen(t, 80, 24, plain, Config{Tour: &fakeTour{status: tourStatus()}, Switch: func() { asked = true }})
+	s.app.tour.Wanted = tourStatus().Step
+	s.load(incident())
+	s.tick()
+	s.mustShow("esc demo", "next step")
+	s.press("1", "esc")
+	if asked || s.quit {
+		t.Fatal("esc in another view leaves the tour")
+	}
+	s.press("esc")
+	if !asked || !s.quit {
+		t.Errorf("the demo was asked for: %v, the screen has quit: %v", asked, s.quit)
 	}
 }

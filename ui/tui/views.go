@@ -28,7 +28,6 @@ const (
 	viewDemo
 	viewFindings
 	viewTour
-	viewSlowMotion
 	viewsEnd // the first bit that is no view
 
 	allViews = viewsEnd - 1
@@ -54,7 +53,6 @@ var viewTable = []viewSpec{
 	{id: viewFindings, name: "findings", key: "4", weight: 39, create: func() screen.View { return &findingview.View{} }},
 	{id: viewDemo, name: "demo", key: "5", weight: 59, create: func() screen.View { return &demoview.View{} }},
 	{id: viewTour, name: "tour", key: "5", weight: 36, create: func() screen.View { return &demoview.Tour{} }},
-	{id: viewSlowMotion, name: "slow-motion", create: func() screen.View { return &demoview.SlowMotion{} }},
 }
 
 func (v view) name() string {
@@ -100,7 +98,6 @@ type viewSet struct {
 	events   *eventview.View
 	demo     *demoview.View
 	tour     *demoview.Tour
-	slow     *demoview.SlowMotion
 	findings *findingview.View
 }
 
@@ -118,7 +115,6 @@ func newViewSet(create func(viewSpec) screen.View) viewSet {
 		demo:     all[viewDemo].(*demoview.View),
 		tour:     all[viewTour].(*demoview.Tour),
 		findings: all[viewFindings].(*findingview.View),
-		slow:     all[viewSlowMotion].(*demoview.SlowMotion),
 	}
 }
 
@@ -282,5 +278,5 @@ func (a *App) leaveOrQuit() cmd {
 var (
 	_ = []screen.Mergeable{&lockview.View{}, &eventview.View{}, &findingview.View{}}
 	_ = []screen.Loader{&nodeview.View{}, &findingview.View{}}
-	_ = []screen.HeaderRenderer{&demoview.View{}, &demoview.Tour{}, &demoview.SlowMotion{}}
+	_ = []screen.HeaderRenderer{&demoview.View{}, &demoview.Tour{}}
 )

@@ -70,7 +70,7 @@ func tourLive(
 		return exit.Errorf(exit.Failure, "cannot start the tour: %s", err)
 	}
 	defer func() { err = stopDemo(tour.Close, err) }()
-	inUse := func() ([]string, time.Time) { return tour.URLs(), time.Time{} }
+	inUse := func() ([]string, time.Time) { return tour.LockURLs(), time.Time{} }
 	return watchDemo(ctx, f, run, tour.URLs(), inUse, record, func(c *tui.Config) {
 		c.Title = "tour"
 		c.Tour = tour

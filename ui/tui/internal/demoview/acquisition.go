@@ -113,7 +113,7 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 		tab(ln, replyAt).Add(replyStyle, reply)
 		tab(ln, replyAt+replyW).Add(releaseStyle, release)
 		out = append(out, ln.String())
-		if roomy && len(a.Requests) <= demo.DefaultNodes && i < len(a.Requests)-1 {
+		if roomy && i < len(a.Requests)-1 {
 			out = append(out, timedOut)
 		}
 	}
@@ -169,67 +169,4 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 		out = append(out, draw.NewLine(w).To(3).Add(sc.Strong, term[0]).To(12).Add(sc.Plain, term[1]).String())
 	}
 	return out
-}
-
-// SlowMotion is one acquisition on the demo's nodes, played an event at a time.
-type SlowMotion struct {
-	player
-	// Fail says that the attempt is made to fail.
-	Fail bool
-	// run counts the attempts; only the newest is shown.
-	run    int
-	faults []demo.ActiveFault
-	seen   demo.Seen
-	err    error
-}
-
-// Begin forgets the last attempt, and returns the number that SetResult takes.
-func (v *SlowMotion) Begin(fail bool, faults []demo.ActiveFault) (run int) {
-	notOnNode := func(f demo.ActiveFault) bool {
-		info, _ := demo.FindFault(f.Name)
-		return info.Target != demo.OnNode
-	}
-	*v = SlowMotion{Fail: fail, run: v.run + 1, faults: slices.DeleteFunc(slices.Clone(faults), notOnNode)}
-	return v.run
-}
-
-// SetResult takes what an attempt has shown.
-func (v *SlowMotion) SetResult(run int, seen demo.Seen, err error) {
-	if run == v.run {
-		v.seen = seen
-		v.err = err
-	}
-}
-
-// Navigate pauses at another moment.
-func (v *SlowMotion) Navigate(m draw.Move) { v.stepTo(m, v.seen) }
-
-func (v *SlowMotion) Length() int { return len(v.seen.Lines) }
-
-// Resize does nothing: the picture is fitted to the screen when it is drawn.
-func (v *SlowMotion) Resize(screen.Layout) {}
-
-// Header counts no locks: those are of the present, and the picture is not.
-func (v *SlowMotion) Header(sc *screen.Context) []string { return playerHeader(sc, "") }
-
-func (v *SlowMotion) Render(sc *screen.Context) []string {
-	sc = forProjector(sc)
-	v.advance(v.seen, sc.Now)
-	faults := "Faults: " + text.Join(fn.Map(v.faults, faultText), ", ") + "."
-	if len(v.faults) == 0 {
-		faults = "Press F to inject a fault."
-	}
-	about := "Alice, a new client, tries to acquire a lock with Redlock on the demo's nodes. " +
-		fn.OnlyIf(v.Fail, "She cannot reach a majority. ") + faults
-	if v.err != nil {
-		about = "Cannot record the attempt: " + words.Prose(v.err.Error())
-	}
-	h := sc.Layout.Body()
-	subject := text.Safe("One acquisition")
-	if v.Fail {
-		subject = "A failed attempt"
-	}
-	title := subject + " in slow motion"
-	content := v.render(sc, sc.Layout.Inner(), h-sc.Layout.Chrome(), about, v.seen, false)
-	return sc.FramedIn(h, title, v.state(v.seen), content)
 }

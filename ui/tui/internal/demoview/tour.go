@@ -37,14 +37,11 @@ func (v *Tour) Length() int { return len(v.step().Lines) }
 
 // Header counts no locks and no nodes: the picture has those of the step.
 func (v *Tour) Header(sc *screen.Context) []string {
-	return playerHeader(sc, "step "+words.Number(v.Wanted+1)+" of "+words.Number(len(demo.Steps))+" ")
-}
-
-func playerHeader(sc *screen.Context, right text.Safe) []string {
 	if sc.Paused {
 		return sc.Header()
 	}
 	w := sc.Layout.Width
+	right := "step " + words.Number(v.Wanted+1) + " of " + words.Number(len(demo.Steps)) + " "
 	left := draw.NewLine(w).Add(sc.Brand, " dlock ").Add(sc.Strong, "  "+words.Prose(sc.Title))
 	return []string{draw.Ends(w, left, draw.NewLine(w).Add(sc.Plain, right))}
 }
@@ -96,7 +93,7 @@ func (v *Tour) Render(sc *screen.Context) []string {
 
 // chapters are the headings of the list of steps, by the name of their first step.
 var chapters = map[string]text.Safe{
-	"acquire": "THE ALGORITHM", "minority": "NODE FAILURES", "failover": "TWO HOLDERS",
+	"one-key": "THE ALGORITHM", "minority": "NODE FAILURES", "empty-node": "TWO HOLDERS",
 	"two-steps": "COMMON MISTAKES", "paused-holder": "FENCING",
 }
 
