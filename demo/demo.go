@@ -75,7 +75,7 @@ type Config struct {
 	// [Advisory]. Without a URL the demo starts the installed program when the mode is first on.
 	Etcd, ZooKeeper string
 	// Paced slows the flash sale's workers and delays each restock, so that a sale can be watched.
-	// [None] and [Redlock] then get the sale's default faults only from [Demo.SetSale].
+	// [None] and [Redlock] then get the sale's default faults only from [Demo.SetScene].
 	Paced bool
 	// SingleSale ends the flash sale without a restock, so that its result stays.
 	// [Demo.SetScenario] then returns to the mode from before the sale.

@@ -12,5 +12,6 @@
 // A worker stands for a process: it has connections, a locker and a cable of
 // its own, so that it can be stopped as a whole, watchdog included.
 //
+// [Scenes] are prepared states of the demo, which the screen steps through.
 // A [Tour] shows the same one thing at a time.
 package demo

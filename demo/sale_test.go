@@ -83,8 +83,8 @@ func TestPacedSaleHasFaultsOnlyWhenAsked(t *testing.T) {
 		{func() error { return nil }, demo.Single, false, 1, 1},
 		{func() error { return d.SetScenario(ctx, "flash-sale") }, demo.None, false, 2, 3},
 		{func() error { return d.SetMode(ctx, demo.Redlock) }, demo.Redlock, false, 3, 3},
-		{func() error { return d.SetSale(ctx, demo.Redlock, true) }, demo.Redlock, true, 4, 3},
-		{func() error { return d.SetSale(ctx, demo.Redlock, false) }, demo.Redlock, false, 4, 3},
+		{func() error { return d.SetScene(ctx, demo.Sales[2]) }, demo.Redlock, true, 4, 3},
+		{func() error { return d.SetScene(ctx, demo.Sales[1]) }, demo.Redlock, false, 4, 3},
 		{func() error { return d.SetMode(ctx, demo.Replica) }, demo.Replica, true, 5, 1},
 		{func() error { return d.SetScenario(ctx, "contention") }, demo.Single, false, 5, 1},
 	} {

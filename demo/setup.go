@@ -93,22 +93,6 @@ func (d *Demo) SetMode(ctx context.Context, m Mode) error {
 	return d.play(ctx, d.config.setupOf(s).in(m), m)
 }
 
-// SetSale starts the flash sale in a mode, with or without its default faults. Each of the two
-// has its own [ModeTally].
-func (d *Demo) SetSale(ctx context.Context, m Mode, faults bool) error {
-	s, err := FindScenario("flash-sale")
-	if err != nil {
-		return err
-	}
-	u := d.config.setupOf(s)
-	if u.Weather = ""; faults {
-		u.Weather = s.Weather
-	}
-	d.switching.Lock()
-	defer d.switching.Unlock()
-	return d.play(ctx, u, m)
-}
-
 // SetScenario changes what the workers do, in the same manner. The mode stays
 // if the scenario has it, and is [DefaultMode] if not; a paced flash sale begins
 // with [None]; see also [Config.SingleSale]. Workers come and go as the scenario wants, unless [Config]

@@ -252,6 +252,15 @@ func (d *Demo) healStuck(ctx context.Context, target string) bool {
 	return hasFault
 }
 
+// forgetEndedStuck drops the record of a stuck lock that is gone, so that the next scene does not tell of it.
+func (d *Demo) forgetEndedStuck() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.stuck.Active() {
+		d.stuck = stuckFault{}
+	}
+}
+
 // sweepAbandoned deletes the keys of the locks that are no longer meant to be stuck. A node that was
 // down when they were removed would keep them for their long TTL.
 func (d *Demo) sweepAbandoned(ctx context.Context) {

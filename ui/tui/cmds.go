@@ -261,8 +261,9 @@ func (w *backend) tellLab(x demoview.Action) cmd {
 			err, what, done = w.setMode(ctx, x), words.Prose(string(x.Mode)), words.Prose("mode "+string(x.Mode))
 		case x.Scenario != "":
 			err, what, done = w.lab.SetScenario(ctx, x.Scenario), words.Prose(x.Scenario), words.Prose("scenario "+x.Scenario)
-		case x.Sale != nil:
-			err, what = w.lab.SetSale(ctx, x.Sale.Mode, x.Sale.Faults), "flash sale"
+		case x.Scene.Name != "":
+			err = w.lab.SetScene(ctx, x.Scene)
+			what = "scene " + words.Prose(string(x.Scene.Name))
 		default:
 			err, what = w.lab.Inject(ctx, x.Act.Fault, x.Act.Target, x.Act.By), demoview.FaultName(x.Act.Fault)
 			if x.Act.Target != "" {

@@ -113,7 +113,7 @@ func TestHelpOpensOnEveryDemoScreenBelowItsHeader(t *testing.T) {
 func TestTheKeysOfTheDemoWorkInAnExampleFailure(t *testing.T) {
 	for key, want := range map[string]struct{ did, shown string }{
 		"b": {did: "stuck holder", shown: "HOLDER"},
-		"n": {did: "sale none false"},
+		"n": {did: "scene stuck lock"},
 		"F": {shown: "heal all"},
 		"m": {shown: "Modes"},
 		"c": {shown: "Example failures and their fixes"},

@@ -200,7 +200,7 @@ func TestDemoLayout(t *testing.T) {
 				injected = "none"
 			}
 			status, faults := demoSale(n+1), "injected faults: "+injected
-			c.check(colouredDemo(t, status), strings.Join(results[:n+1], " "), lesson, faults, "n next sale")
+			c.check(colouredDemo(t, status), strings.Join(results[:n+1], " "), lesson, faults, "n next scene")
 			for _, race := range []demo.Race{
 				{},
 				{Late: "worker-10", Read: 70, Paused: true},

@@ -18,7 +18,7 @@ func TestDemoExplainsEachPartOfItsLockForEightSeconds(t *testing.T) {
 	} {
 		s, l := demoScreen(t, 80, 24, demoWith(func(s *demo.Status) { s.Mode = mode }))
 		for second := range 8 * len(topics) {
-			s.mustShow(topics[second/8], "Critical sections", "to see a flash sale")
+			s.mustShow(topics[second/8], "Critical sections", "to get a lock stuck")
 			l.status.Holds[mailLock] = demo.Hold{Holder: l.status.Workers[second%10].Name}
 			s.now = s.now.Add(time.Second)
 			s.tick()

@@ -1,8 +1,6 @@
 package tui
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"testing"
@@ -52,17 +50,6 @@ func startDemoScreen(t *testing.T, nodes int) *runningScreen {
 	s.demo = d
 	s.poll()
 	return s
-}
-
-// demoWithoutExamples does not run the example failures, which take seconds.
-type demoWithoutExamples struct {
-	*demo.Demo
-	requested string // the last example
-}
-
-func (d *demoWithoutExamples) Reproduce(_ context.Context, name string, _ bool) (demo.Trace, error) {
-	d.requested = name
-	return demo.Trace{}, errors.New("not run in this test")
 }
 
 // eachNodeCount calls test with a new demo for several numbers of nodes.

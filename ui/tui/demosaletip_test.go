@@ -9,9 +9,9 @@ import (
 func TestDemoOffersTheStuckLockFirstAtEverySize(t *testing.T) {
 	for _, size := range [][2]int{{60, 16}, {80, 20}, {80, 24}, {100, 24}, {100, 30}, {120, 36}, {200, 55}} {
 		s, _ := demoScreen(t, size[0], size[1], demoWell())
-		s.mustShow("press b  to get a lock stuck")
+		s.mustShow("press n  to get a lock stuck")
 		if size[1] >= 24 {
-			s.mustShow("n  to see a flash sale", "c examples")
+			s.mustShow("Scene 1 of 8", "c examples")
 		}
 	}
 }

@@ -19,7 +19,7 @@ func TestTheDemoInAShortPane(t *testing.T) {
 			s.mustShow("k  kill")
 
 			s, _ = demoScreen(t, w, h, demoSale(1))
-			s.mustShow("oversold", "137", "n next sale")
+			s.mustShow("oversold", "137", "n next scene")
 
 			s = colouredDemo(t, demoWell())
 			s.resize(w, h)

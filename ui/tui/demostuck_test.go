@@ -25,6 +25,7 @@ func demoStuck() demo.Status {
 		Worker: "worker-4", Resource: mailLock, TTL: time.Hour, Injected: secondsAgo(23), Since: secondsAgo(22),
 	}
 	s.Stuck.Token = workerToken("worker-4")
+	s.Faults = []demo.ActiveFault{{Name: "stuck", Target: s.Stuck.Worker, Since: s.Stuck.Injected}}
 	s.Inside = nil
 	s.Workers[3].State = demo.Crashed
 	s.Holds[mailLock] = demo.Hold{Holder: "worker-4", Until: secondsAgo(-3000.9), Votes: allVote(demo.VoteHolder)}
@@ -86,7 +87,7 @@ func TestTheCommandsForASecondTerminalCanBePasted(t *testing.T) {
 }
 
 func TestTheGuideFollowsTheQueue(t *testing.T) {
-	s, l := demoScreen(t, 80, 24, demoStuck())
+	s, l := demoScreen(t, 80, 25, demoStuck())
 	s.flagStuck()
 	s.mustShow("3 waiting.", "━ worker-4, crashed ━")
 	for _, key := range []string{"down", "esc"} {
@@ -106,7 +107,7 @@ func TestTheGuideFollowsTheQueue(t *testing.T) {
 
 	s.now = s.now.Add(outcomeTime)
 	s.tick()
-	s.mustShow("to get a lock stuck")
+	s.mustShow("Explanation")
 }
 
 func TestTheGuideOffersNoReleaseWithoutAQuorum(t *testing.T) {
@@ -172,11 +173,11 @@ func TestALockGetsStuckInEveryMode(t *testing.T) {
 
 func TestTheStuckLockWaitsForAChangeOfMode(t *testing.T) {
 	s, l := demoScreen(t, 80, 24, demoWell())
-	startSale := s.app.keys.named("next-sale").press(s.app)
+	change := s.app.keys.named("next-scene").press(s.app)
 	s.press("b")
 	l.status.Mode = demo.None
-	s.run(startSale)
-	if strings.Join(l.did, ", ") != "sale none false, mode redlock, stuck holder" {
+	s.run(change)
+	if strings.Join(l.did, ", ") != "scene stuck lock, mode redlock, stuck holder" {
 		t.Errorf("n and b did %q", l.did)
 	}
 }
@@ -184,9 +185,9 @@ func TestTheStuckLockWaitsForAChangeOfMode(t *testing.T) {
 func TestTheKeysOfTheDemoLeaveAMenuThatDoesNotUseThem(t *testing.T) {
 	for keys, want := range map[string]string{
 		"c b":     "stuck holder",
-		"c n":     "sale none false",
+		"c n":     "scene stuck lock",
 		"F b":     "stuck holder",
-		"F n":     "sale none false",
+		"F n":     "scene stuck lock",
 		"c F k 1": "kill n1",
 		"F k n 1": "kill n1",
 	} {
@@ -202,7 +203,7 @@ func TestTheKeysOfTheDemoMeanTheSameOnAllItsScreens(t *testing.T) {
 	for _, way := range []string{"5", "1", "1 g enter", "2", "3", "4"} {
 		for key, want := range map[string]struct{ did, shown string }{
 			"b": {did: "stuck holder", shown: "HOLDER"},
-			"n": {did: "sale none false"},
+			"n": {did: "scene stuck lock"},
 			"c": {shown: "Example failures"},
 			"4": {shown: "Findings"},
 		} {
@@ -228,7 +229,7 @@ func TestThePanelDoesNotReassureWhileTheGuideReportsACrash(t *testing.T) {
 		s.press("1")
 		s.mustShow("worker-4 crashed", "too early to tell", "WAITERS")
 		s.mustNotShow("healthy", "No action", "Events")
-		if s.app.lay.Footer != 2 {
+		if s.app.lay.Footer != 3 {
 			t.Errorf("the guide has %d lines:\n%s", s.app.lay.Footer, s.view())
 		}
 	}

@@ -2,7 +2,6 @@ package tui
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -98,43 +97,12 @@ func TestDemoNewsStaysUntilReadOrWorseComes(t *testing.T) {
 	}
 }
 
-// tipKeys are the keys of a tip without their names.
-func tipKeys(tip string) (keys []string) {
-	for named := range strings.SplitSeq(tip, ", ") {
-		keys = append(keys, named[:1])
-	}
-	return keys
-}
-
-func TestDemoTipsDoWhatTheySay(t *testing.T) {
-	for want, status := range map[string]demo.Status{
-		"stuck holder, sale none false, kill n3, stop holder": demoWell(), "restart n3, heal all": demoKilled(3),
-		"restart n3, kill n4, split-vote false": demoKilled(1),
-		"mode redlock+fence, stop holder":       demoPaused(), "mode redlock, stop holder": demoWoken(true),
-	} {
-		s, l := demoScreen(t, 200, 50, status)
-		for _, tip := range regexp.MustCompile(`│  (?:press|     ) ((?:\w(?: \(\S+\))?,? )+) \w`).FindAllStringSubmatch(s.view(), -1) {
-			s.press(tipKeys(tip[1])...)
-			if tip[1] == "b " {
-				s.press("esc")
-			}
-			if tip[1] == "c " {
-				s.mustShow("Example failures")
-				s.press("esc")
-			}
-		}
-		if got := strings.Join(l.did, ", "); got != want {
-			t.Errorf("the tips do %q, want %q", got, want)
-		}
-	}
-}
-
 func TestDemoOfAService(t *testing.T) {
 	status := demoWell()
 	status.Mode, status.Leader = demo.Etcd, "e3"
 	status.Members = []lab.Status{{Name: "e1", State: lab.Up}, {Name: "e2", State: lab.Up}, {Name: "e3", State: lab.Up}}
 	s, l := demoScreen(t, 120, 36, status)
-	s.mustShow("mode etcd", "showing the demo's etcd", "to kill node e3")
+	s.mustShow("mode etcd", "showing the demo's etcd")
 	s.mustNotShow("Redis")
 	s.press("F", "k", "3", "m", "8", "m", "9", "m", "e", "m", "z")
 	if got, want := strings.Join(l.did, ", "), "kill e3, mode pessimistic, mode advisory, mode etcd, mode zookeeper"; got != want {

@@ -2,7 +2,6 @@ package tui
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -219,8 +218,8 @@ func (l *fakeLab) Inject(_ context.Context, fault, target string, by time.Durati
 }
 func (l *fakeLab) HealAll(context.Context) error                { return l.note("heal all") }
 func (l *fakeLab) SetMode(_ context.Context, m demo.Mode) error { return l.note("mode " + string(m)) }
-func (l *fakeLab) SetSale(_ context.Context, m demo.Mode, faults bool) error {
-	return l.note(fmt.Sprint("sale ", m, " ", faults))
+func (l *fakeLab) SetScene(_ context.Context, x demo.Scene) error {
+	return l.note("scene " + string(x.Name))
 }
 func (l *fakeLab) SetScenario(_ context.Context, name string) error {
 	return l.note("scenario " + name)

@@ -54,8 +54,8 @@ type Lab interface {
 	HealAll(ctx context.Context) error
 	SetMode(ctx context.Context, m demo.Mode) error
 	SetScenario(ctx context.Context, name string) error
-	// SetSale runs the flash sale with or without its default faults.
-	SetSale(ctx context.Context, m demo.Mode, faults bool) error
+	// SetScene sets the scenario, the mode and the faults together.
+	SetScene(ctx context.Context, x demo.Scene) error
 	// Reproduce runs a classic failure, or its fix.
 	Reproduce(ctx context.Context, name string, fixed bool) (demo.Trace, error)
 	// BeforeRelease tells the demo's checker of a force-release.

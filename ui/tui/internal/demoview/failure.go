@@ -68,11 +68,6 @@ func (r *FailureRun) atEnd(now time.Time) bool {
 	return r.ready() && r.current(now) == len(r.trace.Steps)-1
 }
 
-// failureKeys are the keys that run a failure from the demo's first screen.
-func failureKeys(name string) text.Safe {
-	return "c (examples), " + named(words.Number(1+failureIndex(name)), name)
-}
-
 func failureIndex(name string) int {
 	return slices.IndexFunc(demo.Failures, func(f demo.Failure) bool { return f.Name == name })
 }

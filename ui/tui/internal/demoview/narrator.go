@@ -22,7 +22,7 @@ func (v *View) HasLocks() bool {
 	return hasLocks && !v.InSale()
 }
 
-// Panel has the explanation, its tips and the results.
+// Panel has the explanation, its tip and the results.
 func (v *View) Panel(sc *screen.Context) screen.Panel {
 	servers, _ := Inspected(&v.shown.Status)
 	return screen.Panel{Title: "Explanation", Remark: servers, Lines: func(w, h int) []string {
