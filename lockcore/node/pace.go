@@ -247,7 +247,11 @@ func (p *pace) lengthenPause() {
 	if now.Before(p.pausedUntil) {
 		return
 	}
-	p.pause = min(max(2*p.pause, firstTimeoutPause), longestTimeoutPause)
+	longest := longestTimeoutPause
+	if p.isBusy() && !p.node.hasLeases() {
+		longest = busyTime // so that even a server with far too many clients recovers
+	}
+	p.pause = min(max(2*p.pause, firstTimeoutPause), longest)
 	p.pausedUntil = now.Add(p.pause - rand.N(p.pause/2))
 }
 
