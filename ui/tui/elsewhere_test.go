@@ -35,6 +35,14 @@ func TestThePanelOfAHealthyLockNamesTheWorstProblem(t *testing.T) {
 	}
 }
 
+func TestThePanelOfASuspectKeepsItsAdviceAndNamesTheWorstProblem(t *testing.T) {
+	t.Parallel()
+	s := loaded(t, 80, 24, Config{})
+	s.press("N", "down")
+	s.mustShow("> ● HELD suspect", "elsewhere SPLIT on lock:orders:settle:eu-west")
+	s.mustNotShow("action    SPLIT")
+}
+
 func TestThePanelOfAHealthyLockNamesAProblemThatTheFilterHides(t *testing.T) {
 	t.Parallel()
 	s := newScreen(t, 120, 36, plain, Config{})

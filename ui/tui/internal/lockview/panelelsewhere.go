@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
@@ -19,14 +18,14 @@ import (
 type concern uint8
 
 const (
-	isTrouble concern = iota // a problem, a suspect or the summary
+	isTrouble concern = iota // a problem or the summary
 	hasAdvice
 	needsNoAction
 )
 
 func concernOf(v screen.Verdict) concern {
 	switch {
-	case v.Lock.Status().Problem(), v.Class() != diagnosis.Other:
+	case v.Lock.Status().Problem():
 		return isTrouble
 	case v.NeedsNoAction, v.Action.Text == "":
 		return needsNoAction
