@@ -6,13 +6,48 @@ import (
 	"dlock/lockcore/metrics/group"
 )
 
-// GroupOf returns the pattern of a key's group, such as lock:order:*. Without [DlockPrefix] and
-// [WithoutRole], it is the group's label in metrics.
+// GroupOf returns the pattern of a key's group, such as lock:order:*. It may contain a secret; others read [LabelOf].
 func GroupOf(key string) string {
 	if resource, ok := strings.CutPrefix(key, DlockPrefix); ok && resource != "" {
-		return DlockPrefix + group.Of(FoldSecrets(resource)) + roleSuffix(key)
+		return DlockPrefix + group.Of(foldSpans(resource, secretSpans)) + roleSuffix(key)
 	}
-	return group.Of(FoldSecrets(key)) + roleSuffix(key)
+	return group.Of(foldSpans(key, secretSpans)) + roleSuffix(key)
+}
+
+// LabelOf returns what others may read of a key's group. Several groups may have one label, as the keys of different
+// roles do. Metrics leave out [DlockPrefix].
+func LabelOf(key string) string {
+	key = FoldName(key)
+	resource, hasPrefix := strings.CutPrefix(key, DlockPrefix)
+	if hasPrefix && resource != "" {
+		return DlockPrefix + group.Label(resource)
+	}
+	return group.Label(key)
+}
+
+// MaskedGroup begins each pattern that [MaskGroup] has replaced.
+const MaskedGroup = maskPrefix
+
+// MaskGroup returns a pattern if it is plain text, and else its fingerprint, which unlike a label tells groups apart.
+func MaskGroup(pattern string) string {
+	withDigits := strings.ReplaceAll(pattern, "*", "0")
+	if MaskName(withDigits) != withDigits || mayHaveLostAt(pattern) {
+		return fingerprint(pattern)
+	}
+	return pattern
+}
+
+// mayHaveLostAt reports a pattern that may have the start of a password without the @ that gives it away. In that of
+// user:pass#word@db.example.com, one * stands for word@db.example.com, and a long pattern lacks its end.
+func mayHaveLostAt(pattern string) bool {
+	_, rest, _ := strings.Cut(pattern, ":")
+	for segment := range strings.SplitSeq(rest, ":") {
+		before, _, hasStar := strings.CutLast(segment, "*")
+		if hasStar && strings.ContainsAny(before, `#$~|,()[]\ `) {
+			return true
+		}
+	}
+	return strings.HasSuffix(pattern, "…")
 }
 
 // roleSuffix keeps keys with different roles in different groups, so that they do not lend each other their TTL and
@@ -25,9 +60,6 @@ func roleSuffix(key string) string {
 }
 
 const runSuffix = "????"
-
-// WithoutRole returns the pattern that a group shares with the keys of other roles. Metrics do not separate them.
-func WithoutRole(pattern string) string { return strings.TrimSuffix(pattern, runSuffix) }
 
 // NamesHolder reports whether a value contains a UUID or reads as a name, unlike 1 or "locked".
 // Such a value with a new TTL is still the same client's, even if it is not unique.

@@ -43,12 +43,12 @@ var (
 
 // HideHashes replaces each hash of a value in a text. The result tells values apart as the hash does, but depends on a
 // key that only this process has. It is [Masked] too, but no release accepts it.
-func HideHashes(text string) string {
-	return hashPattern().ReplaceAllStringFunc(text, func(hash string) string {
-		mac := hmac.New(sha256.New, []byte(hidingKey()))
-		mac.Write([]byte(hash))
-		return hiddenPrefix + hex.EncodeToString(mac.Sum(nil))[:maskDigits]
-	})
+func HideHashes(text string) string { return hashPattern().ReplaceAllStringFunc(text, hidden) }
+
+func hidden(hash string) string {
+	mac := hmac.New(sha256.New, []byte(hidingKey()))
+	mac.Write([]byte(hash))
+	return hiddenPrefix + hex.EncodeToString(mac.Sum(nil))[:maskDigits]
 }
 
 // IsHidden reports whether a token is the result of [HideHashes].

@@ -18,8 +18,15 @@ func Mask(value string) string {
 	if value == "" || Filler(value) {
 		return value
 	}
+	return fingerprint(value)
+}
+
+func fingerprint(value string) string { return maskPrefix + HashOf(value) }
+
+// HashOf is the hash in the [Mask] of a value.
+func HashOf(value string) string {
 	sum := sha256.Sum256([]byte(value))
-	return maskPrefix + hex.EncodeToString(sum[:maskDigits/2])
+	return hex.EncodeToString(sum[:maskDigits/2])
 }
 
 // Masked returns the hash in a token that [Mask] or [HideHashes] has made.

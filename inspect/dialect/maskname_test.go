@@ -38,7 +38,8 @@ func TestMaskNameMasksOnlyTheRandomPart(t *testing.T) {
 		if GroupOf(want) != GroupOf(key) || !GlobMatches(GroupOf(key), key) {
 			t.Errorf("%s is in the group %s, and its mask in %s", key, GroupOf(key), GroupOf(want))
 		}
-		if got := SecretsInNames(key).Mask("held by " + c.secret + "."); got != "held by "+Mask(c.secret)+"." {
+		m := NewMasker(Redis, key)
+		if got := m.Sentence("held by " + c.secret + "."); got != "held by "+Mask(c.secret)+"." {
 			t.Errorf("a sentence about %s: %s", key, got)
 		}
 	}
@@ -46,7 +47,7 @@ func TestMaskNameMasksOnlyTheRandomPart(t *testing.T) {
 
 func TestMaskNameKeepsOrdinaryNames(t *testing.T) {
 	for _, key := range []string{
-		"", "lock:session:7", "lock:order:" + recordUUID, "lock:order:" + hexSessionID, "lock:payment:pi_3MtwBwLkdIwHu7ix28a3tqPa",
+		"", "lock:session:7", "lock:order:" + recordUUID, "lock:order:" + hexSessionID, "lock:ImportJob/api-5d8f7c9b6d-x2k4p",
 		"lock:api:order:" + recordUUID, "lock:idempotency_key:" + recordUUID, recordUUID + ".lock",
 		"lock:cleanup_expired_sessions_nightly", "lock:cleanupexpiredsessions", "lock:RefreshOAuthTokenForAllTenants",
 		"lock:oauth2-v2-refresh-token", "lock:session-report-2027-01-04",
@@ -136,66 +137,13 @@ func TestHiddenHashesStillTellValuesApart(t *testing.T) {
 	}
 }
 
-func TestMaskNameMasksEmailAddresses(t *testing.T) {
-	for _, c := range []struct{ before, address, after string }{
-		{"lock:user:", "jane.doe@example.com", ""},
-		{"", "j.o'neil+x@mail-1.example.co.uk", ":lock"},
-		{"sync:", "zoë%40example.com", "_LOCK"},
-		{"lock:{", "jane@example.com", "}:7"},
-	} {
-		key := c.before + c.address + c.after
-		want := c.before + Mask(c.address) + c.after
-		if got := MaskName(key); got != want || SecretsInNames(key).Mask(key) != want {
-			t.Errorf("%s is masked as %s, want %s", key, got, want)
-		}
-		if MaskName(want) != want || !IsMaskedName(want) || GroupOf(want) != GroupOf(key) {
-			t.Errorf("%s is not recognised as masked, or has the group %s", want, GroupOf(want))
-		}
-		if got := NameSecrets(nil).MaskSentence("It waits for " + key + "."); got != "It waits for "+want+"." {
-			t.Errorf("a sentence has %s", got)
-		}
-	}
-
-	const both = "lock:session:" + phpSessionID + ":a@example.com:b@example.com"
-	got := MaskName(both)
-	if strings.Contains(got, "@") || strings.Contains(got, phpSessionID) || SecretsInNames(both).Mask(both) != got {
-		t.Errorf("%s is masked as %s", both, got)
-	}
-	for _, key := range []string{"lock:left-pad@1.2.3", "lock:celery@worker", "lock:@scope.name"} {
-		if MaskName(key) != key {
-			t.Errorf("%s is masked", key)
-		}
-	}
-}
-
-func TestAHoldersNameIsNoEmailAddress(t *testing.T) {
-	secrets := SecretsInNames("lock:user:jane@example.com")
-	const sentence = "It is held by celery@web-3.example.com:4711, and not by "
-	if got := secrets.MaskSentence(sentence + "jane@example.com."); got != sentence+Mask("jane@example.com")+"." {
-		t.Error(got)
-	}
-}
-
-func TestWhatIsSharedUnderASecretsName(t *testing.T) {
+func TestWhichNamesAreThoseOfSecrets(t *testing.T) {
 	for key, want := range map[string]bool{
 		"lock:door:password": true, "lock:door:pin": true, "lock:stripe:api_key": true, "vault:lease:db": true,
 		"lock:orders:7": false, "lock:change_password:7": false, "lock:rotate_key": false, "lock:session:7": false,
 	} {
 		if IsSecretName(key) != want {
 			t.Errorf("%s is a secret's name: %t", key, !want)
-		}
-	}
-	const named = "web-3:4711:" + recordUUID
-	for _, c := range []struct{ token, name, wantToken, wantName string }{
-		{hexSessionID, "", Mask(hexSessionID), ""},
-		{named, "web-3:4711", Mask(named), "web-3:4711"},
-		{"admin-1:1234", "admin-1:1234", HideHashes(Mask("admin-1:1234")), ""},
-		{"", "hunter-2", "", ""},
-		{Mask(named), "web-3", Mask(named), "web-3"},
-	} {
-		token, name := SharedHolder("lock:door:password", c.token, c.name)
-		if token != c.wantToken || name != c.wantName {
-			t.Errorf("%+v: %q, %q", c, token, name)
 		}
 	}
 }

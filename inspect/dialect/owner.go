@@ -192,56 +192,7 @@ func byChance(word string) bool {
 	return len(word) > 10 && digits > 2 || len(word) > 15 && isDigit(word[0]) || capitals > 1 && len(word) < 4*(capitals+digits)
 }
 
-// scrambled reports a value in the alphabet of base64 whose letters change case at random. It
-// takes the value as a whole: a token's "-", "_", "+" and "/" cut it into words too short for [byChance].
-func scrambled(s string) bool {
-	const shortest, longWord = 16, 9
-	foreign := func(r rune) bool { return r >= utf8.RuneSelf || !isAlnum(byte(r)) && !strings.ContainsRune("-_+/", r) }
-	if len(s) < shortest || !strings.ContainsFunc(s, unicode.IsUpper) || strings.ContainsFunc(s, foreign) {
-		return false
-	}
-	letters, inSyllables, turns := 0, 0, 0
-	for at := 0; at < len(s); at++ {
-		word := wordAt(s, at)
-		at += len(word)
-		if !strings.ContainsFunc(word, unicode.IsLower) {
-			continue // as in DESKTOP-AB12CD3
-		}
-		for from, to := 0, 1; from < len(word); from, to = to, to+1 {
-			if isDigit(word[from]) {
-				continue
-			}
-			for to < len(word) && isSmall(word[to]) {
-				to++
-			}
-			if from > 0 && !isSmall(word[from]) && (to-from > 1 || isSmall(word[from-1]) || isDigit(word[from-1])) {
-				turns++
-			}
-			if letters += to - from; !pronounceable(word[from:to]) {
-				continue
-			}
-			if inSyllables += to - from; to-from >= longWord && !isSmall(word[from]) {
-				return false // it outweighs acronyms, as in PDFToHTMLConverter
-			}
-		}
-	}
-	return turns > 1 && 5*inSyllables < 3*letters
-}
-
 func isSmall(c byte) bool { return 'a' <= c && c <= 'z' }
-
-// pronounceable reports three or more letters with enough vowels, spread among them.
-func pronounceable(letters string) bool {
-	vowels, consonants := 0, 0 // the latter in a row
-	for i := range len(letters) {
-		if strings.IndexByte("aeiouy", letters[i]|0x20) >= 0 {
-			vowels, consonants = vowels+1, 0
-		} else if consonants++; consonants > 4 {
-			return false
-		}
-	}
-	return len(letters) > 2 && 5*vowels >= len(letters)
-}
 
 // uuidLength is the length of the UUID with which a text begins, with dashes or without
 // and in either case; 0 for none.

@@ -2,6 +2,8 @@ package judge
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
 
 	"dlock/inspect/dialect"
 )
@@ -35,4 +37,9 @@ func (c *Case) holdName() string {
 		return ""
 	}
 	return holdName(c.id.Key, listing.Kind, listing.Holders[0].Token, listing.Extra)
+}
+
+// WithKey returns a [Lock.HoldName] as it would be if the lock had another key, such as its mask.
+func WithKey(holdName, key, other string) string {
+	return strings.Replace(holdName, strconv.Quote(key), strconv.Quote(other), 1)
 }

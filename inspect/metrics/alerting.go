@@ -29,7 +29,7 @@ type Problem struct {
 func (c *Collector) Problems() []Problem { return c.problems }
 
 // GroupOf is the label of a key's group, if that has its own series.
-func GroupOf(key string) string { return group.Of(resource(key)) }
+func GroupOf(key string) string { return group.Label(resource(key)) }
 
 // problemStatus is the status for which a lock is listed as a problem, or zero. Some alerts also count locks whose
 // own status is no problem.

@@ -115,8 +115,8 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 			}
 		}
 	}
-	for _, pattern := range slices.Sorted(maps.Keys(s.Endings)) {
-		g, e := c.set.Use(resource(dialect.WithoutRole(pattern)), s.At, c.drop), s.Endings[pattern]
+	for _, name := range slices.Sorted(maps.Keys(s.Endings)) {
+		g, e := c.set.Use(resource(name), s.At, c.drop), s.Endings[name]
 		for ending, n := range map[string]int64{"released": e.Released, "expired": e.Expired, "lost": e.Lost, "unknown": e.Unknown} {
 			c.endings.WithLabelValues(g, ending).Add(float64(n))
 			c.ended[g] += n
@@ -386,7 +386,7 @@ func truth(b bool) float64 {
 
 // resource is what stands for a key in its group's name.
 func resource(key string) string {
-	return dialect.FoldSecrets(strings.TrimPrefix(key, lockcore.DefaultPrefix))
+	return strings.TrimPrefix(dialect.FoldName(key), lockcore.DefaultPrefix)
 }
 
 // label makes bytes of a server a label: valid UTF-8, printable, and short.

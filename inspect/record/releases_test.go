@@ -35,3 +35,16 @@ func TestAReleaseOfAHiddenValueGetsTheTokenOfTheHoldThatItEnded(t *testing.T) {
 		t.Errorf("%+v ended %+v", release, ended)
 	}
 }
+
+func TestAReleaseUnderAMaskedKeyIsMatchedToItsLock(t *testing.T) {
+	const key = "lock:sync:postgres://etl:Plum@db/shop"
+	masked := dialect.MaskName(key)
+	m := newSumming()
+	m.hasMaskedReleases = true
+	m.releases[masked] = []*Release{{Key: masked, Names: func(token string) bool { return token == "t" }}}
+	m.saw("lock:sync:postgres://etl:Pear@db/shop", "t")
+	m.saw(key, "t")
+	if found := m.releases[key]; len(found) != 1 || !found[0].Seen || found[0].Key != key || len(m.releases) != 1 {
+		t.Errorf("%+v", m.releases)
+	}
+}

@@ -188,6 +188,8 @@ type summing struct {
 	// restarted has the nodes that events told to be, until a finding says so too.
 	restarted map[string]bool
 	muted     func(key string) bool
+	// hasMaskedReleases says that an audit log has masked some keys.
+	hasMaskedReleases bool
 }
 
 func (m *summing) mute(l *inspect.Lock) *inspect.Lock {
@@ -216,6 +218,7 @@ func (r *Recording) Summarise(from time.Time, told []Release, muted func(key str
 	m.course.starts, m.muted = r.starts(), muted
 	for _, one := range told {
 		m.releases[one.Key] = append(m.releases[one.Key], &one)
+		m.hasMaskedReleases = m.hasMaskedReleases || dialect.IsMaskedName(one.Key)
 	}
 	n := first
 	err := r.Scan(first, func(f *Frame) error {

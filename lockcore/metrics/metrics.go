@@ -18,8 +18,8 @@ type Options struct {
 	// 0 means group.MaxGroups. Each has up to 55. After group.Grace without an acquire,
 	// a renewal or a release, a group gives way to a new group.
 	Groups int
-	// Group puts a resource into a group; nil means group.Of. Its results are
-	// made valid labels, and bounded by Groups, all the same. It is called
+	// Group puts a resource into a group; nil means group.Label. Its results are
+	// made plain, valid labels, and bounded by Groups, all the same. It is called
 	// from several goroutines at once.
 	Group func(resource string) string
 }

@@ -249,10 +249,10 @@ func TestLossesBeginAtZero(t *testing.T) {
 // Whatever an application puts into a name, and however it groups names, there
 // are only so many series, with labels that Prometheus takes.
 func TestSeriesAreBounded(t *testing.T) {
-	for _, own := range []func(string) string{nil, func(s string) string { return "\xff" + s }} {
+	for _, own := range []func(string) string{nil, func(s string) string { return s + "\xff" }} {
 		m := metrics.New(metrics.Options{Groups: 3, Group: own})
 		for i := range 1000 {
-			name := fmt.Sprintf("\xfe%s\n", strings.Repeat("x", i%100))
+			name := fmt.Sprintf("%s\xfe\n", strings.Repeat("x", i%100))
 			m.Observer().Acquired(lockcore.Acquisition{Resource: name, Attempts: 1})
 			m.Observer().Ended(name, time.Second, lockcore.ErrReleased)
 		}

@@ -321,7 +321,7 @@ func TestAuditFile(t *testing.T) {
 	}
 	for field, want := range map[string]any{
 		"schema": 1.0, "at": "2026-03-04T05:06:07.089Z", "operator": "alice@bastion", "sudo_user": nil, "dlock": version(),
-		"command": "release", "key": `"lock:\xff"`, "key_b64": "bG9jazr/", "library": "unknown", "owner": nil,
+		"command": "release", "key": "lock:sha256:a8100ae6aa1940d0", "key_b64": nil, "library": "unknown", "owner": nil,
 		"token_sha256": tokenSHA256(secretToken), "reason": "INC-1\u202e\n", "outcome": "released", "detail": nil, "freed": true, "took_ms": 12.0,
 	} {
 		if first[field] != want {

@@ -10,7 +10,7 @@ func (g *Group) IsOutlastedBy(age time.Duration, now time.Time) bool {
 // WithReported merges another machine's groups into this one's. Those that replace a group keep its limit as OwnLimit.
 func (gs Groups) WithReported(reported Groups, now time.Time) Groups {
 	noted := make(Groups, len(reported))
-	for i, g := range reported {
+	for i, g := range reported.unmasked(gs.patterns) {
 		noted[i] = new(*g)
 		noted[i].OwnLimit = limit(gs.containing(g.Pattern), now)
 	}

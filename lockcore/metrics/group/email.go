@@ -50,9 +50,3 @@ func domainLen(s string) int {
 	}
 	return 0
 }
-
-// FindEmail returns the bytes of a name that are its first email address, which [Of] folds. from equals to if it has none.
-func FindEmail(name string) (from, to int) {
-	mail := findEmail(name)
-	return len(name) - mail.fromEnd, len(name) - mail.after
-}

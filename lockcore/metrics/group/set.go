@@ -21,7 +21,7 @@ const MaxGroups = 20
 // Grace is how long an unused group keeps its place at least.
 const Grace = time.Hour
 
-// Set is a bounded set of groups. Only [Set.Use] takes a group out. A Set is safe for
+// Set is a bounded set of groups, each under its [Label]. Only [Set.Use] takes a group out. A Set is safe for
 // concurrent use.
 type Set struct {
 	most int
@@ -50,7 +50,7 @@ func NewSet(most int) *Set {
 // Of returns the group of a name, which is added if there is room, else [Other].
 func (s *Set) Of(name string) string {
 	var f folder
-	folded := f.fold(name)
+	folded := f.label(name)
 	if g, ok := s.lookup(folded); ok {
 		return g
 	}
@@ -71,7 +71,7 @@ func (s *Set) lookup(folded []byte) (g string, ok bool) {
 // group is passed to drop, which must not call the Set.
 func (s *Set) Use(name string, now time.Time, drop func(group string)) string {
 	var f folder
-	folded := f.fold(name)
+	folded := f.label(name)
 	s.mu.RLock()
 	p := s.groups[string(folded)]
 	if p != nil {
@@ -142,7 +142,7 @@ func (s *Set) AddLargest(names iter.Seq[string]) {
 	var f folder
 	count := make(map[string]int)
 	for name := range names {
-		folded := f.fold(name)
+		folded := f.label(name)
 		if _, ok := s.lookup(folded); !ok {
 			count[string(folded)]++
 		}

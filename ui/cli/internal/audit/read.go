@@ -19,6 +19,7 @@ import (
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/cli/internal/shared"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/settings"
 	"dlock/ui/internal/text"
@@ -142,7 +143,7 @@ func (rec *entry) release() record.Release {
 		At:       time.Time(rec.At),
 		Key:      document.RawKey(rec.Key),
 		Owner:    orEmpty(rec.Owner),
-		Names:    func(token string) bool { return tokenHash(token) == hash || dialect.IsHidden(token) },
+		Names:    func(token string) bool { return shared.TokenHash(token) == hash || dialect.IsHidden(token) },
 		Operator: Identity{rec.Operator, orEmpty(rec.SudoUser)}.String(),
 		Reason:   orEmpty(rec.Reason),
 		Outcome:  outcome,

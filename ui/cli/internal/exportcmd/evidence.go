@@ -23,19 +23,13 @@ func (e *exporter) evidence(w http.ResponseWriter, r *http.Request, asked []*dep
 	}
 
 	query := exported.QueryOf(r.URL.Query())
-	for i := range snapshots {
-		s := &snapshots[i].Snapshot
-		if query.NoLocks {
-			s.Locks = nil
-		}
-		*s = e.served(*s)
-		s.Locks = query.Select(s)
-	}
-
 	var parts []exported.Part
 	for i, d := range asked {
+		if query.NoLocks {
+			snapshots[i].Locks = nil
+		}
 		parts = append(parts, exported.Part{
-			Part: snapshots[i], StuckAfter: d.stuckAfter, LastSeen: d.collector.StatedLastSeen(), Started: d.started,
+			Served: e.served(snapshots[i]), StuckAfter: d.stuckAfter, LastSeen: d.collector.StatedLastSeen(), Started: d.started,
 		})
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -54,7 +48,7 @@ func (e *exporter) evidence(w http.ResponseWriter, r *http.Request, asked []*dep
 		out = packer
 		finish = packer.Close
 	}
-	if exported.Write(out, parts, now) != nil || finish() != nil {
+	if exported.Write(out, parts, query, now) != nil || finish() != nil {
 		panic(http.ErrAbortHandler) // so that the client does not take the response for complete
 	}
 }

@@ -24,8 +24,13 @@ func (e *Evidence) takeGlobs(match []string) {
 
 	// A statement's own rules decide whether its key is a lock.
 	for _, s := range e.statements {
-		e.globs = slices.DeleteFunc(e.globs, func(glob string) bool { return glob == s.Pattern() })
+		masked := dialect.MaskName(s.Pattern())
+		e.globs = slices.DeleteFunc(e.globs, func(glob string) bool { return glob == s.Pattern() || glob == masked })
 	}
+
+	// A masked glob matches no key, so the reported keys have to show where those locks are.
+	e.guessesGlobs = e.guessesGlobs || slices.ContainsFunc(e.globs, dialect.IsMaskedName)
+	e.globs = slices.DeleteFunc(e.globs, dialect.IsMaskedName)
 }
 
 // noteKey takes the keys in the order of the reply, so the worst locks get the room.
@@ -50,6 +55,10 @@ func globOf(key string) string {
 	isNarrow := !strings.HasPrefix(group, "*") && !strings.ContainsAny(key, `*?[\`)
 	if isNarrow && !isCostly(group) && dialect.GlobMatches(group, key) {
 		return group
+	}
+	shown, isMasked := dialect.BeforeMask(key)
+	if isMasked && shown != "" {
+		return dialect.PrefixGlob(shown)
 	}
 	return strings.TrimSuffix(dialect.PrefixGlob(key), "*")
 }

@@ -17,7 +17,7 @@ type Sighting struct {
 
 func (d *deployment) addSightings(p *Part, now time.Time) {
 	d.WatchedMS = millisSince(p.Started, now)
-	for i, s := range p.Statements {
+	for i, s := range p.Served.Document().Statements {
 		d.Statements[i].LastSeenMS = millisSince(p.LastSeen[s.Glob], now)
 	}
 }

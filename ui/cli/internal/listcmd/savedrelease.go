@@ -54,7 +54,7 @@ func isWithheld(l *inspect.Lock) bool {
 // lookUp returns the command that reads from the servers what a file lacks.
 func lookUp(key string) text.Safe {
 	if dialect.IsMaskedName(key) {
-		return cmdline.Command("ls", []string{dialect.FoldSecrets(key)})
+		return cmdline.Command("ls", []string{dialect.FoldName(key)})
 	}
 	return cmdline.Command("why", []string{key})
 }

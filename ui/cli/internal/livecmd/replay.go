@@ -56,8 +56,8 @@ Keys:
 --export writes an incident report from --at on, with problem locks, outages,
 force-releases and gaps in the recording. It never overwrites a file. Releases
 by other dlock processes are in their audit logs; add --audit FILE to include
-their time, operator and reason. A report masks session IDs and email addresses
-in the names of locks, and the values under a secret's name.
+their time, operator and reason. A report masks names and values unless they
+are plain text.
 
 Recordings contain lock tokens, so on Unix only their owner can read them.
 

@@ -12,6 +12,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/inspect/metrics"
+	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/problemlog"
 )
 
@@ -139,14 +140,14 @@ func TestAProblemHasALineAfterTenSecondsAndOneAtItsEnd(t *testing.T) {
 	e.want(t)
 	e.poll(600, held("lock:healthy"), l)
 	e.want(t, `time=2026-03-04T03:00:10.000Z level=WARN msg=problem deployment=prod key=lock:order:42 group=order:* `+
-		`status=overdue holder=web-3:4711 age=2m10s waiters=? since=2026-03-04T03:00:00.000Z`)
+		`status=overdue holder=web-3:4711 token_sha256=ecb79a2a971f70fc age=2m10s waiters=? since=2026-03-04T03:00:00.000Z`)
 	// A lock's history gets an event only in the next poll.
 	released := gone(l, inspect.Event{Kind: inspect.Released, At: at(e.second)})
 	e.events = released.History
 	released.History = nil
 	e.poll(20, released)
 	e.want(t, `time=2026-03-04T03:10:10.000Z level=INFO msg="problem ended" deployment=prod key=lock:order:42 group=order:* `+
-		`status=overdue holder=web-3:4711 duration=10m10s how=released`)
+		`status=overdue holder=web-3:4711 token_sha256=ecb79a2a971f70fc duration=10m10s how=released`)
 }
 
 func TestShortProblemsHaveNoLine(t *testing.T) {
@@ -416,13 +417,11 @@ func TestLinesHideSecretsAndCannotBeForged(t *testing.T) {
 
 func TestLinesHideThePasswordOfAURL(t *testing.T) {
 	for _, c := range []struct{ key, value, want string }{
-		{"lock:a", "postgres://app:hunter2@db:5432/x", "holder=postgres://app:[hidden]@db:5432/x "},
-		{"lock:a", "redis://:hunter2@db", "holder=redis://:[hidden]@db "},
-		{"lock:a", "amqp://app:a@b/hunter2@mq", "holder=amqp://app:[hidden]@mq "},
-		{"lock:a", "https://app:" + strings.Repeat("hunter2", 100) + "@web-3", "holder=http…eb-3 "},
-		{"lock:sync:ftp://app:hunter2@nas/x", "web-3:4711", "key=lock:sync:ftp://app:[hidden]@nas/x "},
-		{"lock:a", "akka://jobs@web-3:2552", "holder=akka://jobs@web-3:2552 "},
-		{"lock:a", "http://web-3:8080/jobs", "holder=http://web-3:8080/jobs "},
+		{"lock:a", "postgres://app:hunter2@db:5432/x", "holder=hidden:"},
+		{"lock:a", "redis://:hunter2@db", "holder=hidden:"},
+		{"lock:a", "amqp://app:a@b/hunter2@mq", "holder=hidden:"},
+		{"lock:a", "https://app:" + strings.Repeat("hunter2", 100) + "@web-3", "group=a status=overdue holder="},
+		{"lock:sync:ftp://app:hunter2@nas/x", "web-3:4711", "key=lock:sync:ftp:sha256:| group=sync:ftp:* status=overdue holder=web-3:4711 "},
 	} {
 		owner := inspect.Owner{Token: c.value, Holds: true}
 		l := with(overdue(c.key), func(l *inspect.Lock) { l.Owners = []inspect.Owner{owner} })
@@ -435,6 +434,20 @@ func TestLinesHideThePasswordOfAURL(t *testing.T) {
 		e.want(t, c.want, c.want)
 		if l.Owners[0].Token != c.value {
 			t.Errorf("the snapshot's token has become %q", l.Owners[0].Token)
+		}
+	}
+}
+
+func TestOnlyARandomTokenHasTheHashOfTheAuditLog(t *testing.T) {
+	const hex = "7f3a9c1e5b2d8f604a7c3e9b1d5f8a2c6e0b4d79"
+	for value, isRandom := range map[string]bool{token: true, hex: true, "web-3:" + token: true, "web-3:4711": false, "1": false, "a=b": false} {
+		e := newExporter()
+		e.poll(11, with(overdue("lock:a"), func(l *inspect.Lock) { l.Owners = []inspect.Owner{{Token: value, Holds: true}} }))
+		e.poll(1)
+		if isRandom {
+			e.want(t, "token_sha256="+clitest.TokenSHA256(value), "token_sha256="+clitest.TokenSHA256(value))
+		} else if len(e.lines) != 2 || e.count("token_sha256") > 0 {
+			t.Errorf("%s: %q", value, e.lines)
 		}
 	}
 }

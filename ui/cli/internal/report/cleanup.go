@@ -23,7 +23,8 @@ func readByCleanup(s *record.Summary) map[string]bool {
 	}
 
 	keys := make(map[string]bool)
-	for _, same := range partition(s.Stuck, stuckTopic(s)) {
+	sameLeak := func(h record.StuckHold) [2]string { return [2]string{s.GroupOf(h.Key), string(h.Status.Name)} }
+	for _, same := range partition(s.Stuck, sameLeak) {
 		accessed := slices.DeleteFunc(slices.Clone(same), func(h record.StuckHold) bool {
 			return !h.LikelyAwaited || h.MostWaiters > 0 || h.Refused > 0
 		})

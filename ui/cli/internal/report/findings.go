@@ -23,7 +23,7 @@ func provenBugs(s *record.Summary) map[topic]bool {
 	proven := make(map[topic]bool)
 	for _, f := range s.Findings {
 		if isProvenBug(f) {
-			proven[topic{s.GroupOf(f.Key), f.ID}] = true
+			proven[topic{groupOf(s, f.Key), f.ID}] = true
 		}
 	}
 	return proven
@@ -80,7 +80,7 @@ func duringShortage(s *record.Summary, f *record.Found) bool {
 
 func findingName(f inspect.Finding) string {
 	if f.Unconfirmed {
-		return inMarkdown(words.FindingName(f)) + " (unconfirmed)"
+		return own(words.FindingName(f)) + " (unconfirmed)"
 	}
-	return inMarkdown(words.FindingName(f))
+	return own(words.FindingName(f))
 }

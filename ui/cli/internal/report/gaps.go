@@ -42,7 +42,7 @@ func (r report) gaps(s *record.Summary) {
 	r.more(maxEvents, len(s.Breaks))
 
 	for _, e := range s.Gaps[:min(maxEvents, len(s.Gaps))] {
-		r.line("* %s: %s", e.At.Format(r.day), r.prose(e.Text))
+		r.line("* %s: %s", e.At.Format(r.day), r.prose(e.Key, e.Text))
 	}
 	if s.Missed > 0 {
 		r.line("* %s occurred but could not be recorded", output.Count(int(s.Missed), "event"))
@@ -50,7 +50,7 @@ func (r report) gaps(s *record.Summary) {
 	r.more(maxEvents, len(s.Gaps))
 
 	for _, o := range s.Outages[:min(maxEvents, len(s.Outages))] {
-		r.line("* Keys on %s %s: %s", r.prose(o.Node), r.while(o.From, o.To, o.Over, o.Cut), outageText(o, "the node"))
+		r.line("* Keys on %s %s: %s", r.prose("", o.Node), r.while(o.From, o.To, o.Over, o.Cut), outageText(o, "the node"))
 	}
 	r.more(maxEvents, len(s.Outages))
 

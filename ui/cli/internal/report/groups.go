@@ -5,6 +5,7 @@ import (
 
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/cli/internal/shared"
 )
 
 // The locks of a group are used by the same code, so one bug shows on hundreds of them. This file has it reported once.
@@ -13,7 +14,10 @@ import (
 const maxExamples = 3
 
 // topic is one thing that is said of a group's locks.
-type topic struct{ group, what string }
+type topic struct {
+	group shared.Text
+	what  string
+}
 
 // partition puts the items with the same key together, in the order of their first ones.
 func partition[T any, K comparable](all []T, keyOf func(T) K) (parts [][]T) {
@@ -47,7 +51,7 @@ func examples[T any](all []T, topicOf func(T) topic) (kept []T) {
 // exampleLocks returns the first few locks of each group that have the same status.
 func exampleLocks(s *record.Summary) []record.LockSummary {
 	return examples(s.Locks, func(l record.LockSummary) topic {
-		return topic{s.GroupOf(l.Key), worstStatus(l).String()}
+		return topic{groupOf(s, l.Key), worstStatus(l).String()}
 	})
 }
 
@@ -63,7 +67,7 @@ func sameFindings(s *record.Summary, all []record.Found) [][]record.Found {
 			nodeFindings++
 			return identity{nodeFinding: nodeFindings}
 		}
-		return identity{topic: topic{s.GroupOf(f.Key), f.ID}}
+		return identity{topic: topic{groupOf(s, f.Key), f.ID}}
 	})
 }
 
@@ -86,7 +90,7 @@ func (r report) recurrence(s *record.Summary, same []record.Found) string {
 	}
 	extent := output.Count(len(same), "time")
 	if len(keys) > 1 {
-		extent = fmt.Sprintf("on %d locks in %s", len(keys), keyInMarkdown(s.GroupOf(same[0].Key)))
+		extent = fmt.Sprintf("on %d locks in %s", len(keys), asCode(groupOf(s, same[0].Key)))
 	}
 	return fmt.Sprintf(" (found %s between %s and %s)", extent, r.clock(first), r.clock(last))
 }

@@ -34,10 +34,10 @@ func (r report) locks(s *record.Summary) {
 			held = fmt.Sprint(l.Count)
 			all = string(words.Lasted(l.Total, l.Longer, l.Shorter))
 			longest = r.holdFor(l.Longest)
-			by = r.who(l.Longest.Owner, l.Longest.Token)
+			by = r.who(l.Key, l.Longest.Owner, l.Longest.Token)
 		}
 		key := keyInMarkdown(l.Key)
-		worst := inMarkdown(text.Clean(l.Worst.ID))
+		worst := own(text.Clean(l.Worst.ID))
 		if l.Perhaps() {
 			key += " (possible lock)"
 			worst = ""
@@ -45,7 +45,7 @@ func (r report) locks(s *record.Summary) {
 			worst += " (unconfirmed)"
 		}
 		r.row(key, held, all, longest, by, fmt.Sprint(l.HandOvers),
-			cmp.Or(inMarkdown(words.StatusWord(worstStatus(l))), "-"), cmp.Or(worst, "-"))
+			cmp.Or(own(words.StatusWord(worstStatus(l))), "-"), cmp.Or(worst, "-"))
 	}
 	r.more(len(shown), len(s.Locks))
 }
@@ -91,7 +91,7 @@ func (r report) holds(s *record.Summary) {
 	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l record.LockSummary) bool {
 		return len(l.Holds) == 0 || !needsHolders(l, stuck[l.Key])
 	})
-	problems := partition(locks, func(l record.LockSummary) topic { return topic{s.GroupOf(l.Key), l.Worst.ID} })
+	problems := partition(locks, func(l record.LockSummary) topic { return topic{groupOf(s, l.Key), l.Worst.ID} })
 	if len(problems) > 0 {
 		r.heading("Holders of problem locks")
 	}
@@ -110,7 +110,7 @@ func (r report) holds(s *record.Summary) {
 			if !h.Estimated.IsZero() {
 				start = r.holdStart(s, h)
 			}
-			r.row(start, r.holdFor(h), r.who(h.Owner, h.Token), inMarkdown(words.HoldOutcome(ending(h))))
+			r.row(start, r.holdFor(h), r.who(l.Key, h.Owner, h.Token), holdOutcome(l.Key, h))
 		}
 		r.line("")
 	}

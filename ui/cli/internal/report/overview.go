@@ -11,6 +11,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/cli/internal/shared"
 	"dlock/ui/internal/words"
 )
 
@@ -25,7 +26,7 @@ func (r report) overview(s *record.Summary) {
 	stuck := stuckKeys(s)
 	stuckWithoutHold := withoutStuckHold(s, stuck)
 	proven := provenBugs(s)
-	isProven := func(f *record.Found) bool { return proven[topic{s.GroupOf(f.Key), f.ID}] }
+	isProven := func(f *record.Found) bool { return proven[topic{groupOf(s, f.Key), f.ID}] }
 
 	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) && isProven(f) })
 	r.shortStuck(s)
@@ -63,13 +64,13 @@ func (r report) shortLongHeld(s *record.Summary) {
 	slices.SortStableFunc(locks, func(a, b record.LockSummary) int {
 		return cmp.Compare(b.Longest.For(), a.Longest.For())
 	})
-	groups := partition(locks, func(l record.LockSummary) string { return s.GroupOf(l.Key) })
+	groups := partition(locks, func(l record.LockSummary) shared.Text { return groupOf(s, l.Key) })
 	for _, same := range firstFew(groups) {
 		l := same[0]
 		h := l.Longest
 		r.line("* **%s was %s**. Its longest hold lasted %s, from %s, by %s. %s",
-			keyInMarkdown(l.Key), inMarkdown(words.StatusWord(l.Status)), r.holdFor(h),
-			r.holdStart(s, h), r.client(h.Owner, h.Token), r.holdEnd(h))
+			keyInMarkdown(l.Key), own(words.StatusWord(l.Status)), r.holdFor(h),
+			r.holdStart(s, h), r.client(l.Key, h.Owner, h.Token), r.holdEnd(h))
 		r.moreInGroup(s, l.Key, len(same)-1, "more such lock")
 	}
 	r.seeBelow(len(groups), "long-held lock")
@@ -78,7 +79,7 @@ func (r report) shortLongHeld(s *record.Summary) {
 // moreInGroup says how many things in a key's group are like the one in the line above.
 func (r report) moreInGroup(s *record.Summary, key string, more int, thing string) {
 	if more > 0 {
-		r.line("  * %s in %s", output.Count(more, thing), keyInMarkdown(s.GroupOf(key)))
+		r.line("  * %s in %s", output.Count(more, thing), asCode(groupOf(s, key)))
 	}
 }
 
@@ -146,8 +147,8 @@ func (r report) shortWait(s *record.Summary, w *record.Wait) {
 	r.line("* **%s waited for %s** %s", who, keyInMarkdown(w.Key), r.while(w.From, w.To, w.Over, w.Cut))
 	byStart := func(a, b record.Hold) int { return a.From.Compare(b.From) }
 	for _, h := range slices.SortedStableFunc(slices.Values(w.Holders), byStart) {
-		lead := r.client(h.Owner, h.Token)
-		if h.Owner == "" {
+		lead := r.client(w.Key, h.Owner, h.Token)
+		if r.masks.lock(w.Key).Holder(h.Token, h.Owner).Name.String() == "" {
 			lead = capital(lead)
 		}
 		if h == w.Holders[0] {
@@ -165,7 +166,7 @@ func (r report) shortWait(s *record.Summary, w *record.Wait) {
 	var names []string
 	for _, one := range firstFew(w.Waiters) {
 		names = append(names, fmt.Sprintf("%s (%s)",
-			r.who(one.Owner, one.Token), words.Lasted(one.For(), one.Longer(), one.Late)))
+			r.who(w.Key, one.Owner, one.Token), words.Lasted(one.For(), one.Longer(), one.Late)))
 	}
 	if more := max(w.Named, w.Most) - len(names); len(names) == 0 {
 		names = []string{"names unknown"}
@@ -202,7 +203,7 @@ func (r report) holdEnd(h record.Hold) string {
 		at += " or earlier"
 	}
 	if e := ending(h); e.Forgotten() || e.PossiblyEvicted() {
-		return "The lock was " + r.prose(e.Why().Loss()) + " " + at
+		return "The lock was " + r.prose("", e.Why().Loss()) + " " + at
 	}
 	switch h.Ended {
 	case "":
@@ -233,7 +234,7 @@ func (r report) heldAfterGap(s *record.Summary, key string, h record.Hold) strin
 	if i < 0 || i+1 == len(holds) {
 		return ""
 	}
-	return ". The next holder seen was " + r.client(holds[i+1].Owner, holds[i+1].Token)
+	return ". The next holder seen was " + r.client(key, holds[i+1].Owner, holds[i+1].Token)
 }
 
 func (r report) shortShortages(s *record.Summary) {
@@ -270,7 +271,7 @@ func (r report) shortOutages(s *record.Summary) {
 		}) {
 			continue // the line about the server has said it
 		}
-		r.line("* %s %s", outageText(o, r.prose(o.Node)), r.while(o.From, o.To, o.Over, o.Cut))
+		r.line("* %s %s", outageText(o, r.prose("", o.Node)), r.while(o.From, o.To, o.Over, o.Cut))
 	}
 	r.seeBelow(len(s.Outages), "outage")
 }
@@ -338,7 +339,7 @@ func (r report) shortReleases(s *record.Summary) {
 	actions := partition(done, releaseTopic(s))
 	for _, same := range firstFew(actions) {
 		e := same[0]
-		who := r.prose(e.Operator)
+		who := r.prose(e.Key, e.Operator)
 		did := "force-released " + keyInMarkdown(e.Key)
 		more := ""
 		if e.Undo {
@@ -349,7 +350,7 @@ func (r report) shortReleases(s *record.Summary) {
 			more = ". The operator's name is unknown"
 		}
 		if e.Reason != "" {
-			more += `. Reason: "` + r.prose(e.Reason) + `"`
+			more += `. Reason: "` + r.prose(e.Key, e.Reason) + `"`
 		}
 		r.line("* **%s %s** at %s. The holder was %s%s", who, did, r.clock(e.At), r.releasedHolder(s, e), more)
 		r.moreInGroup(s, e.Key, len(same)-1, "more such action")
@@ -371,7 +372,7 @@ func (r report) shortReleases(s *record.Summary) {
 // releaseTopic is the same for the releases of one cleanup.
 func releaseTopic(s *record.Summary) func(record.Release) topic {
 	return func(e record.Release) topic {
-		return topic{s.GroupOf(e.Key), fmt.Sprintf("%q %q %t %t", e.Operator, e.Reason, e.Undo, e.Done)}
+		return topic{groupOf(s, e.Key), fmt.Sprintf("%q %q %t %t", e.Operator, e.Reason, e.Undo, e.Done)}
 	}
 }
 
@@ -386,7 +387,7 @@ func endedBy(h record.Hold, e record.Release) bool {
 
 // releasedHolder names the holder that a release was for, and its start. A short recording may not show it to be stuck.
 func (r report) releasedHolder(s *record.Summary, e record.Release) string {
-	holder := r.client(e.Owner, e.Token)
+	holder := r.client(e.Key, e.Owner, e.Token)
 	at := slices.IndexFunc(s.Locks, func(l record.LockSummary) bool { return l.Key == e.Key })
 	if at < 0 {
 		return holder
@@ -413,7 +414,7 @@ func (r report) shortGaps(s *record.Summary) {
 	}
 	r.seeBelow(len(s.Breaks), "gap")
 	for _, e := range firstFew(s.Gaps) {
-		r.line("* **Gap** until %s: %s", r.clock(e.At), r.prose(e.Text))
+		r.line("* **Gap** until %s: %s", r.clock(e.At), r.prose(e.Key, e.Text))
 	}
 	r.seeBelow(len(s.Gaps), "gap")
 }

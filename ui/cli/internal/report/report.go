@@ -9,11 +9,9 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
@@ -43,13 +41,12 @@ type report struct {
 // Write writes the report of a recording of that name. notes say what is to be
 // known of the recording itself; empty ones are left out.
 func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary, audited bool) {
-	s = withoutSecretValues(s)
 	r := report{b: b, day: "15:04:05", start: s.From, audited: audited, masks: masksOf(s)}
 	if s.From.Format(time.DateOnly) != s.To.Format(time.DateOnly) {
 		r.day = "2006-01-02 15:04:05"
 	}
 
-	r.line("# Locks: %s", inMarkdown(name))
+	r.line("# Locks: %s", own(name))
 	r.line("")
 	if s.Looks == 1 {
 		r.line("Snapshot at %s.", s.From.Format("2006-01-02 15:04:05 MST"))
@@ -59,7 +56,7 @@ func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary
 	}
 	for _, note := range notes {
 		if note != "" {
-			r.line("\n%s.", capital(inMarkdown(note)))
+			r.line("\n%s.", capital(own(note)))
 		}
 	}
 
@@ -95,61 +92,6 @@ func (r report) more(shown, all int) {
 	}
 }
 
-// inMarkdown escapes untrusted text, so that nothing in it is markup.
-func inMarkdown(s text.Safe) string {
-	return markupEscaper.Replace(string(s))
-}
-
-var markupEscaper = strings.NewReplacer(
-	"://", `\://`, // no link
-	"<", "&lt;", ">", "&gt;", "&", "&amp;",
-	`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`, "|", `\|`, "~", `\~`, "$", `\$`,
-)
-
-// keyInMarkdown is a key as it is printed elsewhere, as code and without the ID of a session or an email address.
-func keyInMarkdown(key string) string {
-	key = dialect.MaskName(key)
-	shown := string(text.Argument(key))
-	if len(shown) > 200 {
-		shown = string(text.CleanMax(key, 200))
-	}
-	ticks := "`"
-	for strings.Contains(shown, ticks) {
-		ticks += "`"
-	}
-	if len(ticks) > 1 {
-		shown = " " + shown + " "
-	}
-	return ticks + strings.ReplaceAll(shown, "|", `\|`) + ticks
-}
-
-// who is a client's name, or else its labelled token: a bare value such as 1 reads as a count.
-func (r report) who(owner, token string) string {
-	if owner == "" && token == "" {
-		return "unknown"
-	}
-	if owner == "" {
-		number, isHash := r.masks.value(token)
-		if isHash {
-			return "value " + number
-		}
-	}
-	const longest = 200
-	label := lockdesc.ClientNamed(r.masks.secrets.Mask(owner), r.masks.secrets.Mask(token)).Label(lockdesc.Format{})
-	return inMarkdown(text.Fitter{}.Truncate(label, longest))
-}
-
-// client is who within a sentence.
-func (r report) client(owner, token string) string {
-	switch {
-	case lockdesc.ClientNamed(owner, token).IsKnown():
-		return r.who(owner, token)
-	case token == "":
-		return "an unknown client"
-	}
-	return "a client with " + r.who(owner, token)
-}
-
 func (r report) target(s *record.Summary) {
 	r.line("\n%s.", deployment(s.Target))
 	for _, t := range s.Before {
@@ -160,12 +102,12 @@ func (r report) target(s *record.Summary) {
 func deployment(t inspect.Target) string {
 	var names []string
 	for _, n := range t.Nodes {
-		names = append(names, inMarkdown(text.Clean(n.Name))+" "+inMarkdown(text.Clean(n.Addr)))
+		names = append(names, own(text.Clean(n.Name))+" "+own(text.Clean(n.Addr)))
 	}
 	if !t.OnRedis() {
 		return t.Store.Name() + ": " + strings.Join(names, ", ")
 	}
-	kind := capital(inMarkdown(text.Clean(string(t.Topology))))
+	kind := capital(own(text.Clean(string(t.Topology))))
 	switch t.Topology {
 	case inspect.Single:
 		kind = "Standalone server"
@@ -188,7 +130,7 @@ func (r report) about(f *record.Found) string {
 	if f.Key != "" {
 		return keyInMarkdown(f.Key)
 	}
-	return inMarkdown(text.Clean(strings.Join(f.Nodes, ", ")))
+	return own(text.Clean(strings.Join(f.Nodes, ", ")))
 }
 
 // onlyStarted reports whether a finding is about a start that is not known to be a restart.
@@ -207,7 +149,7 @@ func (r report) waits(s *record.Summary) {
 				r.table("Lock", "Waiter", "Start", "Duration", "Outcome")
 			}
 			if rows <= maxLocks {
-				r.row(keyInMarkdown(w.Key), r.who(one.Owner, one.Token), r.clock(one.From),
+				r.row(keyInMarkdown(w.Key), r.who(w.Key, one.Owner, one.Token), r.clock(one.From),
 					string(words.Lasted(one.For(), one.Longer(), one.Late)), r.waitEnd(s, one))
 			}
 		}
@@ -247,8 +189,8 @@ func (r report) actions(s *record.Summary) {
 	shown := examples(s.Releases, releaseTopic(s))
 	shown = shown[:min(maxEvents, len(shown))]
 	for _, e := range shown {
-		holder := r.who(e.Owner, e.Token)
-		outcome := r.prose(e.Outcome)
+		holder := r.who(e.Key, e.Owner, e.Token)
+		outcome := r.masks.sentence(r.masks.withHolders(e.Key).Sentence(e.Outcome), 300)
 		if !e.Seen {
 			holder += " (not in the recording)"
 		}
@@ -256,13 +198,10 @@ func (r report) actions(s *record.Summary) {
 			outcome = "undo: " + outcome
 		}
 		r.row(r.clock(e.At), keyInMarkdown(e.Key), holder,
-			cmp.Or(r.prose(e.Operator), "unknown"), cmp.Or(r.prose(e.Reason), "-"), outcome)
+			cmp.Or(r.prose(e.Key, e.Operator), "unknown"), cmp.Or(r.prose(e.Key, e.Reason), "-"), outcome)
 	}
 	r.more(len(shown), len(s.Releases))
 }
-
-// prose is a sentence from outside, for a report.
-func (r report) prose(raw string) string { return r.masks.sentence(raw, 300) }
 
 func (r report) nodes(s *record.Summary) {
 	if len(s.Outages) == 0 {
@@ -276,8 +215,8 @@ func (r report) nodes(s *record.Summary) {
 	r.line("An unreachable node is retried only every few seconds, so it may have recovered slightly earlier.\n")
 	r.table("Node", "Start", "Duration", "Reason")
 	for _, o := range s.Outages[:min(maxEvents, len(s.Outages))] {
-		r.row(inMarkdown(text.Clean(o.Node))+" "+inMarkdown(text.Clean(o.Addr)), o.From.Format(r.day),
-			r.lasted(o.To.Sub(o.From), o.Over, o.Cut), r.prose(o.Why))
+		r.row(own(text.Clean(o.Node))+" "+own(text.Clean(o.Addr)), o.From.Format(r.day),
+			r.lasted(o.To.Sub(o.From), o.Over, o.Cut), r.prose("", o.Why))
 	}
 	r.more(maxEvents, len(s.Outages))
 }
@@ -339,9 +278,10 @@ func (r report) findings(s *record.Summary) {
 				f.Advice = "Only if it was a restart: " + f.Advice
 			}
 		}
-		r.row(f.From.Format(r.day), lasted, inMarkdown(text.Clean(string(f.Severity))),
+		masked := r.masks.withHolders(f.Key)
+		r.row(f.From.Format(r.day), lasted, own(text.Clean(string(f.Severity))),
 			r.about(&f)+r.recurrence(s, same),
-			id+r.masks.sentence(f.Text, 500), r.masks.sentence(f.Advice, 500))
+			id+r.masks.sentence(masked.Sentence(f.Text), 500), r.masks.sentence(masked.Sentence(f.Advice), 500))
 	}
 	r.more(maxFindings, len(distinct))
 }

@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/cli/internal/shared"
 	"dlock/ui/internal/words"
 )
 
@@ -24,7 +25,7 @@ func stuckKeys(s *record.Summary) map[string]bool {
 }
 
 func stuckTopic(s *record.Summary) func(record.StuckHold) topic {
-	return func(h record.StuckHold) topic { return topic{s.GroupOf(h.Key), string(h.Status.Name)} }
+	return func(h record.StuckHold) topic { return topic{groupOf(s, h.Key), string(h.Status.Name)} }
 }
 
 // shortStuck describes the longest stuck hold of each group and status.
@@ -32,8 +33,8 @@ func (r report) shortStuck(s *record.Summary) {
 	problems := partition(s.Stuck, stuckTopic(s))
 	for _, same := range firstFew(problems) {
 		h := &same[0]
-		group := keyInMarkdown(s.GroupOf(h.Key))
-		lead := fmt.Sprintf("**%s was %s**. It", keyInMarkdown(h.Key), inMarkdown(words.StatusWord(h.Status)))
+		group := asCode(groupOf(s, h.Key))
+		lead := fmt.Sprintf("**%s was %s**. It", keyInMarkdown(h.Key), own(words.StatusWord(h.Status)))
 		switch h.Status.Name {
 		case inspect.StatusHeld:
 			lead = "**" + keyInMarkdown(h.Key) + " was force-released**. It"
@@ -53,9 +54,13 @@ func (r report) shortStuck(s *record.Summary) {
 }
 
 func (r report) stuckHolder(h *record.StuckHold) string {
-	holder := r.client(h.Owner, h.Token)
+	holder := r.client(h.Key, h.Owner, h.Token)
 	if h.Client.Addr != "" {
-		holder += ", at " + inMarkdown(words.Join(", ", words.ClientHost(h.Client), words.ClientNames(h.Client)))
+		holder += ", at " + own(words.ClientHost(h.Client))
+		names := inMarkdown(shared.ClientNames(h.Client))
+		if names != "" {
+			holder += ", " + names
+		}
 	}
 	return holder
 }
@@ -70,11 +75,11 @@ func (r report) lastRenewal(h *record.StuckHold) string {
 func (r report) stuckWaiters(h *record.StuckHold) string {
 	var names []string
 	for _, w := range h.Queued {
-		names = append(names, r.who(w.Owner, w.Token))
+		names = append(names, r.who(h.Key, w.Owner, w.Token))
 	}
 	if len(names) == 0 { // otherwise these are the same clients
 		for _, w := range h.Traced {
-			names = append(names, inMarkdown(words.ClientHost(w)))
+			names = append(names, own(words.ClientHost(w)))
 		}
 	}
 	slices.Sort(names)
@@ -108,7 +113,7 @@ func stuckOutcome(h record.StuckHold) string {
 	if isGone && !hasCause && !h.Late {
 		return "released or deleted"
 	}
-	return inMarkdown(words.HoldOutcome(e))
+	return holdOutcome(h.Key, h.Hold)
 }
 
 func (r report) stuckEnd(s *record.Summary, h *record.StuckHold) string {
@@ -124,7 +129,7 @@ func (r report) stuckEnd(s *record.Summary, h *record.StuckHold) string {
 
 	i := slices.IndexFunc(s.Releases, func(e record.Release) bool { return e.Key == h.Key && endedBy(h.Hold, e) })
 	if i >= 0 && s.Releases[i].Operator != "" {
-		end += " by " + r.prose(s.Releases[i].Operator)
+		end += " by " + r.prose(h.Key, s.Releases[i].Operator)
 	}
 	if h.Next != nil {
 		end += ". The next hold seen began at " + r.clock(h.Next.From)
@@ -151,8 +156,8 @@ func (r report) stuckHolds(s *record.Summary) {
 	r.heading("Stuck holds")
 	r.table("Lock", "Status", "Holder", "Start", "Duration", "End")
 	for _, h := range shown {
-		status := inMarkdown(words.StatusWord(h.Status))
-		r.row(keyInMarkdown(h.Key), status, r.who(h.Owner, h.Token),
+		status := own(words.StatusWord(h.Status))
+		r.row(keyInMarkdown(h.Key), status, r.who(h.Key, h.Owner, h.Token),
 			r.holdStart(s, h.Hold), r.holdFor(h.Hold), r.stuckEnd(s, &h))
 	}
 	r.more(len(shown), len(s.Stuck))

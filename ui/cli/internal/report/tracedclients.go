@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dlock/inspect/record"
+	"dlock/ui/cli/internal/shared"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
@@ -22,7 +23,7 @@ func (r report) shortTracedClients(s *record.Summary, stuck map[string]bool) {
 			keys = append(keys, u.Key)
 		}
 	}
-	groups := partition(keys, func(key string) string { return s.GroupOf(key) })
+	groups := partition(keys, func(key string) shared.Text { return groupOf(s, key) })
 	for _, same := range firstFew(groups) {
 		key := same[0]
 		waiters := tracedHosts(s, func(u record.HeardUse) bool { return u.Key == key && !u.Holder })
@@ -39,7 +40,7 @@ func tracedHosts(s *record.Summary, selected func(record.HeardUse) bool) string 
 		if !u.Certain || !selected(u) {
 			continue
 		}
-		host := inMarkdown(words.ClientHost(u.HeardClient))
+		host := own(words.ClientHost(u.HeardClient))
 		if !slices.Contains(hosts, host) {
 			hosts = append(hosts, host)
 		}
@@ -58,7 +59,7 @@ func (r report) longestHold(s *record.Summary, key string) string {
 		return ""
 	}
 	h := s.Locks[i].Longest
-	holder := r.client(h.Owner, h.Token)
+	holder := r.client(key, h.Owner, h.Token)
 	hosts := tracedHosts(s, func(u record.HeardUse) bool {
 		isDuringHold := u.From.Before(h.To) && !u.At.Before(h.From)
 		isItsHolder := u.Key == key && u.Holder && u.Token == h.Token
@@ -79,7 +80,7 @@ func exampleClients(s *record.Summary) []record.HeardUse {
 	})
 	uses = moveToFront(uses, func(u record.HeardUse) bool { return stuck[u.Key] })
 	uses = examples(uses, func(u record.HeardUse) topic {
-		return topic{s.GroupOf(u.Key), strconv.FormatBool(u.Holder)}
+		return topic{groupOf(s, u.Key), strconv.FormatBool(u.Holder)}
 	})
 	uses = slices.Concat(partition(uses, func(u record.HeardUse) string { return u.Key })...)
 	return uses[:min(maxEvents, len(uses))]
@@ -97,14 +98,14 @@ func (r report) tracedClients(s *record.Summary) {
 	for _, u := range shown {
 		role := "waiter"
 		if u.Holder {
-			role = "holder of " + r.who("", u.Token)
+			role = "holder of " + r.who(u.Key, "", u.Token)
 		}
-		about := words.ClientNames(u.HeardClient)
+		about := inMarkdown(shared.ClientNames(u.HeardClient))
 		if u.Closed {
-			about = words.Join("; ", about, "connection closed")
+			about = strings.TrimPrefix(about+"; connection closed", "; ")
 		}
-		r.row(keyInMarkdown(u.Key), role, inMarkdown(text.CleanMax(u.Addr, 60)),
-			string(words.Certainty(u.HeardClient)), r.clock(u.From), r.clock(u.At), inMarkdown(about))
+		r.row(keyInMarkdown(u.Key), role, own(text.CleanMax(u.Addr, 60)),
+			string(words.Certainty(u.HeardClient)), r.clock(u.From), r.clock(u.At), about)
 	}
 	r.more(len(shown), len(s.Heard))
 	if s.HeardCut {
