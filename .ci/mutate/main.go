@@ -2,6 +2,10 @@
 // all of them into one test binary, as switches. The edits go into an overlay, so the tree does not change.
 //
 //	go -C .ci run ./mutate [-build] ../lockcore [flags of go test]
+//
+// With -each, the edits have no switches. It compiles one at a time, and the given tests must fail:
+//
+//	go -C .ci run ./mutate -each [-build] ../inspect/judge -run WithoutASource . ../release
 package main
 
 import (
@@ -21,12 +25,17 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	buildOnly := flag.Bool("build", false, "only check that the mutations apply and compile")
+	buildOnly := flag.Bool("build", false, "only check that the mutations apply and compile; with -each, that they apply")
+	each := flag.Bool("each", false, "compile one mutation at a time, and expect the tests to fail")
 	flag.Parse()
 	if flag.NArg() == 0 {
-		log.Fatal("usage: mutate [-build] PACKAGE-FOLDER [flags of go test]")
+		log.Fatal("usage: mutate [-each] [-build] PACKAGE-FOLDER [flags of go test]")
 	}
-	if err := run(flag.Arg(0), *buildOnly, flag.Args()[1:]); err != nil {
+	check := run
+	if *each {
+		check = runEach
+	}
+	if err := check(flag.Arg(0), *buildOnly, flag.Args()[1:]); err != nil {
 		log.Fatal(err)
 	}
 }

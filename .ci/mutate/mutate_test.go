@@ -52,3 +52,17 @@ func TestOnlyAPassedTestCatchesAMutation(t *testing.T) {
 		}
 	}
 }
+
+func TestWithoutSwitchesATestOfEachPackageMustFail(t *testing.T) {
+	const failed = `{"Action": "fail", "Package": "a", "Test": "TestA"} {"Action": "fail", "Package": "a"}`
+	for events, isCaught := range map[string]bool{
+		failed: true,
+		failed + `{"Action": "pass", "Package": "b", "Test": "TestB"}`: false,
+		`{"Action": "build-fail"} {"Action": "fail", "Package": "a"}`:  false,
+		"": false,
+	} {
+		if err := checkFailures(strings.NewReader(events)); (err == nil) != isCaught {
+			t.Errorf("%s gives %v", events, err)
+		}
+	}
+}
