@@ -11,7 +11,8 @@ import (
 
 // TryAcquire makes one attempt to acquire a lock. It returns a *NotAcquiredError if another
 // client holds the lock, or a *NoQuorumError if too few nodes replied. If a failover has left
-// its connection on a replica, it repeats the attempt once on a new connection.
+// its connection on a replica, it repeats the attempt once on a new connection. The first lock on
+// a single server that has just started takes up to 2 s.
 func (l *Locker) TryAcquire(ctx context.Context, resource string, opts ...Option) (*Lock, error) {
 	return l.Acquire(ctx, resource, append(opts[:len(opts):len(opts)], WithWait(0))...)
 }

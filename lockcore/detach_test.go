@@ -2,6 +2,7 @@ package lockcore_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -61,4 +62,46 @@ func TestDetachReportsALockThatHasEnded(t *testing.T) {
 		s.is("after an expiry", expired.Detach(), lockcore.ErrLost)
 		s.is("its release", expired.Release(background), lockcore.ErrLost)
 	})
+}
+
+// The sender's renewal is still on its way when the receiver attaches with a longer TTL.
+func lateRenewalShortensTheReceiversLease(s *scene) bool {
+	sent := s.holdJob(lockcore.WithoutWait(), lockcore.WithNodeTimeout(900*time.Millisecond))
+	s.is("the first renewal", sent.Extend(background), nil) // loads the script
+	link := sent.client.links[0]
+	link.frozen.close()
+	time.AfterFunc(500*time.Millisecond, link.frozen.open)
+	go func() { _ = sent.Extend(background) }()
+	time.Sleep(10 * time.Millisecond)
+
+	s.is("Detach", sent.Detach(), nil)
+	received, err := s.process().Attach(background, "job", sent.Token(), sent.Fence(), tenMinutes, unrenewed)
+	s.is("Attach", err, nil)
+	time.Sleep(2 * s.plan.ttl)
+	return s.granted("job", 0) && received.Valid()
+}
+
+// losesToALateHandover has a Locker hear again of the grant of a lock, and reports whether that frees it.
+func (s *scene) losesToALateHandover(l *lockcore.Locker, k *lockcore.Lock) bool {
+	l.Hear(0, fmt.Sprintf("granted +%d %s %s", k.Fence(), k.Token(), k.Key()))
+	time.Sleep(100 * time.Millisecond)
+	return s.granted("job", 0) && k.Valid()
+}
+
+func lateHandoverFreesADetachedLock(s *scene) bool {
+	sent := s.holdJob()
+	s.is("Detach", sent.Detach(), nil)
+	received, err := s.process().Attach(background, "job", sent.Token(), sent.Fence(), unrenewed)
+	s.is("Attach", err, nil)
+	return s.losesToALateHandover(sent.client.locker, received)
+}
+
+// The sender's own Locker takes the lock again, and keeps it for longer than the detached handle is remembered.
+func lateHandoverFreesAReattachedLock(s *scene) bool {
+	sent := s.holdJob()
+	s.is("Detach", sent.Detach(), nil)
+	received, err := sent.client.locker.Attach(background, "job", sent.Token(), sent.Fence(), tenMinutes, unrenewed)
+	s.is("Attach", err, nil)
+	time.Sleep(time.Minute)
+	return s.losesToALateHandover(sent.client.locker, received)
 }

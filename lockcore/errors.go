@@ -74,7 +74,7 @@ func waitLimitText(limit time.Duration) string {
 	if limit == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; gave up at the wait limit of %v, which WithWait changes and a later context deadline does not", limit.Round(time.Millisecond))
+	return fmt.Sprintf("; gave up at the wait limit of %v", limit.Round(time.Millisecond))
 }
 
 func (e *NotAcquiredError) holderText() string {
@@ -123,11 +123,13 @@ type QuarantineError struct {
 	Left time.Duration
 	// Obstacle is why a long quarantine cannot be shortened, or nil if none is known.
 	Obstacle *Obstacle
-	// JustStarted says that the lock's primary in a cluster has run for less than 30 s. It may be new.
+	// JustStarted says that the server may be new: the lock's primary in a cluster has run for less
+	// than 30 s, or an empty single server for about 2 s at most.
 	JustStarted bool
 
 	witnessed bool // see Marker.Witnessed
 	alone     bool // the node is a single server, or a cluster
+	unused    bool // the single server has no marker yet, see markingPause
 }
 
 func (e *QuarantineError) Error() string {
@@ -139,7 +141,10 @@ func (e *QuarantineError) Error() string {
 		text += fmt.Sprintf(" for %v", max(time.Second, e.Left.Round(time.Second)))
 	}
 	if e.JustStarted {
-		return text + ", because the lock's primary has just started and may have lost locks"
+		return text + ", because the lock's server has just started and may have lost locks"
+	}
+	if e.unused {
+		return text + ", because it shows no earlier use of the lock prefix and may have lost locks"
 	}
 	if e.alone {
 		return text + ", because it restarted or failed over and may have lost locks"

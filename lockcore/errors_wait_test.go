@@ -13,7 +13,7 @@ import (
 
 func TestAnErrorNamesTheWaitLimitThatEndedIt(t *testing.T) {
 	t.Parallel()
-	const limit, nested = "wait limit of 10s, which WithWait changes", "locks are not reentrant"
+	const limit, nested = "gave up at the wait limit of 10s", "locks are not reentrant"
 	playRestarts(t, 1, nil, func(s *scene) {
 		check := func(what string, err, kind error, wantLimit, wantNested bool) {
 			if !errors.Is(err, kind) || strings.Contains(err.Error(), limit) != wantLimit || strings.Contains(err.Error(), nested) != wantNested {

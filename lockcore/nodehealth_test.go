@@ -1,7 +1,9 @@
 package lockcore_test
 
 import (
+	"bytes"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -43,4 +45,31 @@ func TestEachOutageOfANodeIsReportedOnce(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})
+}
+
+// One request to the third node hangs, and times out after the node has replied to a later one.
+func lateTimeoutFailsAHealthyNode(s *scene) bool {
+	var hasFailed, isHolding atomic.Bool
+	c := s.newClient()
+	_ = c.locker.Close()
+	link := c.links[2]
+	link.holdsUp = func(request []byte) bool {
+		return bytes.Contains(request, []byte("lock:slow")) && !isHolding.Swap(true)
+	}
+	var err error
+	c.locker, err = lockcore.New(c.nodes, s.plan.mutation, tenMinutes, lockcore.WithObserver(lockcore.Observer{
+		NodeFailed: func(lockcore.NodeError) { hasFailed.Store(true) },
+	}))
+	s.is("the Locker", err, nil)
+	s.is("the first lock", c.locker.Do(background, "job", noWork, lockcore.WithoutWait()), nil)
+	time.Sleep(100 * time.Millisecond)
+
+	link.heldUp.close()
+	defer link.heldUp.open()
+	_, err = c.locker.TryAcquire(background, "slow", unrenewed)
+	s.is("the lock whose request hangs", err, nil)
+	time.Sleep(100 * time.Millisecond)
+	s.is("a later lock", c.locker.Do(background, "job", noWork, lockcore.WithoutWait()), nil)
+	time.Sleep(10 * time.Second)
+	return hasFailed.Load()
 }

@@ -181,6 +181,7 @@ func droppedDialLetsANewClientIn(s *scene) bool {
 
 	isDropping.Store(true)
 	s.nodes[0].restart(noData)
+	s.nodes[0].addUptime(time.Minute) // so that a new client pauses only briefly
 	time.Sleep(1500 * time.Millisecond)
 	isDropping.Store(false)
 	return s.grantedTo(s.process(), "job", lockcore.WithWait(time.Second)) && k.Valid()

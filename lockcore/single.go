@@ -14,11 +14,11 @@ import (
 // The rest of the lock calls a singleServer at these points:
 //
 //   - checkIn for a new connection, and exec for a pipeline, stop the grants of a restarted server (singlecheckin.go).
-//   - follow and awaitMarking begin, waive and end its quarantine (singlereview.go).
+//   - follow and awaitMarking begin, waive and end its quarantine (singlereview.go, singlemargins.go).
 //   - renew and reinstateForRelease put a holder's entry back (singlereinstate.go, singleprimary.go).
 //   - noteHolder and noteWaiter start the watch, by which a Locker notices a restart at once (serverwatch.go).
 //
-// The models single, loading, reinstate and replaced check the rules.
+// The models single, starting, loading, reinstate and replaced check the rules.
 
 const (
 	// singleLimit is the longest TTL that a single node's quarantine outlasts. One twelve-hour
@@ -69,6 +69,9 @@ type singleServer struct {
 	refusal atomic.Pointer[refusal] // the last one; nil if no check-in was ever refused
 	// markerTried is when a check-in last named the marker in stateMarkerUnusable.
 	markerTried atomic.Pointer[time.Time]
+
+	// pause is the latest one, or nil.
+	pause atomic.Pointer[markingPause]
 
 	// known is the run for which the marker was last reviewed, or else the first that checked in.
 	known runID

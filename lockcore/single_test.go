@@ -23,9 +23,13 @@ func (n *bubbleNode) replaceBy(data snapshot, info string) {
 	n.info = info
 	n.runMu.Unlock()
 	n.start(data)
+	n.addUptime(time.Hour)
+}
+
+func (n *bubbleNode) addUptime(d time.Duration) {
 	n.runMu.Lock()
 	defer n.runMu.Unlock()
-	n.started = n.started.Add(-time.Hour)
+	n.started = n.started.Add(-d)
 }
 
 // restartWithScripts is a restart that no missing script reveals, as from a snapshot of Redis 6.
@@ -53,7 +57,7 @@ func restartFromASnapshot(s *scene) bool {
 
 // Only the client of another lock can tell that the server is not new.
 func emptyRestart(s *scene) bool {
-	s.acquire("other", lockcore.WithoutWait()) // a waiter's subscription would reconnect too
+	s.acquire("other", tenMinutes, lockcore.WithoutWait()) // a renewal or a waiter's subscription would reconnect too
 	time.Sleep(100 * time.Millisecond)
 	k := s.acquire("job", unrenewed, lockcore.WithoutWait())
 	s.nodes[0].restart(noData)
@@ -179,10 +183,17 @@ func TestWhatASingleServerCosts(t *testing.T) {
 		want   time.Duration
 	}{
 		"in use":       {before: func(*scene) {}},
-		"just started": {before: func(s *scene) { s.nodes[0].restart(noData) }, want: 300 * time.Millisecond},
-		"new, but running for a while": {before: func(s *scene) {
+		"just started": {before: func(s *scene) { s.nodes[0].restart(noData) }, want: 2 * time.Second},
+		"just started, trusted": {
+			option: trusting, before: func(s *scene) { s.nodes[0].restart(noData) }, want: 300 * time.Millisecond,
+		},
+		"started 2 s ago, or only 1 s": {before: func(s *scene) {
 			s.nodes[0].restart(noData)
 			time.Sleep(2 * time.Second)
+		}, want: time.Second},
+		"new, but running for a while": {before: func(s *scene) {
+			s.nodes[0].restart(noData)
+			time.Sleep(3 * time.Second)
 		}, want: 300 * time.Millisecond},
 		"restarted after a probe": {want: quarantine, before: func(s *scene) {
 			s.probe()

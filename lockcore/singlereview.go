@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dlock/lockcore/internal/rig"
 	"dlock/lockcore/node"
 )
 
@@ -22,16 +23,8 @@ var (
 
 var errNoMarkerKey = errors.New("the marker's key cannot be used")
 
-const (
-	// holderGrace is how long a server stays without a marker. Holders reconnect
-	// every resubscribePause, and only they can tell an emptied server from a new one.
-	holderGrace = 300 * time.Millisecond
-	// holderReturn is the part of a quarantine that no uptime replaces while a lease may be valid. A server
-	// accepts no entry while it loads its data, so connected holders need this time to put theirs back.
-	holderReturn = 2 * time.Second
-	// reviewAgain stands for the rest of a quarantine if the marker or the server has changed during a review.
-	reviewAgain = -time.Millisecond
-)
+// reviewAgain stands for the rest of a quarantine if the marker or the server has changed during a review.
+const reviewAgain = -time.Millisecond
 
 // sighting is what a review has read.
 type sighting struct {
@@ -48,6 +41,13 @@ func (s sighting) now() int64 { return s.marker.clock }
 func (s sighting) uptime() time.Duration {
 	seconds, _ := strconv.ParseInt(infoField(s.info, "uptime_in_seconds"), 10, 32)
 	return time.Duration(max(0, seconds-1)) * time.Second
+}
+
+func (s sighting) hasUptime() bool { return infoField(s.info, "uptime_in_seconds") != "" }
+
+// isFirstAtItsAddress reports whether this program has started the server on a new port, as the demo does.
+func (s sighting) isFirstAtItsAddress() bool {
+	return rig.IsFirstServer(infoField(s.info, "tcp_port"), infoField(s.info, "process_id"))
 }
 
 // wasPromoted reports whether the server has continued another history. It does not tell when.
@@ -175,10 +175,11 @@ func (s *singleServer) markAsNew(lock string, ttl time.Duration) error {
 		return err
 	}
 
-	// The uptime does not help: a health check may have kept all clients away until now.
 	mayHaveHolders := !seen.isMock() && !s.knewThisRun(seen)
 	if mayHaveHolders && !s.wasEmptied(seen) {
-		if err := s.locker.sleep(context.Background(), holderGrace); err != nil {
+		pause := s.pauseFor(seen)
+		s.pause.Store(&markingPause{until: time.Now().Add(pause), justStarted: pause > holderGrace})
+		if err := s.locker.sleep(context.Background(), pause); err != nil {
 			return err
 		}
 	}
@@ -204,10 +205,15 @@ func (r *rounds) awaitMarker(ctx context.Context) bool {
 	if a.locker.single.awaitMarking(ctx, a.entry.keys[0], a.cfg.ttl) != nil {
 		r.markerWaits = maxMarkerWaits // the last round reports the cause
 	}
+	// An earlier refusal says nothing about this server, and would let the wait limit end the next round.
+	a.lastError = nil
+	if ctx.Err() != nil {
+		a.lastError = a.locker.single.pauseError(a.resource)
+	}
 	return true
 }
 
-// awaitMarking runs markAsNew, which goes on after ctx: each caller's deadline may be shorter than holderGrace.
+// awaitMarking runs markAsNew, which goes on after ctx: each caller's deadline may be shorter than the pause.
 func (s *singleServer) awaitMarking(ctx context.Context, lock string, ttl time.Duration) error {
 	done := make(chan error, 1)
 	s.locker.background.Go(func() {

@@ -5,9 +5,14 @@
  * server. A new client reviews first, knows only the marker's TTL, and credits the uptime. The holder needs up to
  * RETURN ticks to put its entry back. reinstate.pml has the conditions of that step. */
 
-#define LIMIT 3  /* singleLimit */
-#define RETURN 1 /* less than holderReturn, which is one tick more */
-#define TTL 7
+#define LIMIT 4  /* singleLimit */
+#define RETURN 2 /* at the supported round trip; a nearby holder needs one tick */
+#ifdef NEAR_RETURN
+#define MARGIN 2
+#else
+#define MARGIN (RETURN + 1) /* holderReturn */
+#endif
+#define TTL 9
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
 #define LESS(n) (n > 0 -> n - 1 : 0)
 
@@ -22,7 +27,7 @@ byte away;          /* how long the server has been ready without the entry */
 #ifdef FULL_CREDIT
 #define CREDIT MIN(uptime, LIMIT)
 #else
-#define CREDIT MIN(uptime, (uptime < longest -> LIMIT - RETURN - 1 : LIMIT))
+#define CREDIT MIN(uptime, (uptime < longest -> LIMIT - MARGIN : LIMIT))
 #endif
 #ifdef LIMITED_MARKER
 #define RESTORED longest

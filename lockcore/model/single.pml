@@ -7,7 +7,7 @@
  *
  * The assumption of protocol.md is the guard of each fault: the marker survives with the lease's TTL, or INFO
  * shows a promotion and the new client's TTL covers the lease, or some client watches. That client knows the TTL, and reviews
- * within holderGrace, which is shorter than a tick. */
+ * within the pause of markAsNew, which is shorter than a tick. starting.pml checks the length of that pause. */
 
 #define SHORT 1
 #define LONG 3

@@ -3,6 +3,7 @@
 package rig
 
 import (
+	"strconv"
 	"sync"
 	"time"
 )
@@ -22,6 +23,25 @@ func RemoveNode(addr string) { nodes.Delete(addr) }
 // HasNode reports whether a node of locktest in this process has the address.
 func HasNode(addr string) bool {
 	_, ok := nodes.Load(addr)
+	return ok
+}
+
+// server is a process and its TCP port, as INFO shows them.
+type server struct{ port, pid string }
+
+var firstServers sync.Map // by server; empty in a program that starts no redis-server
+
+// AddFirstServer records that this program has started a process on a port that it has just reserved.
+// That server has had no predecessor, whose locks it could have lost. The result undoes the call.
+func AddFirstServer(port, pid int) (remove func()) {
+	s := server{strconv.Itoa(port), strconv.Itoa(pid)}
+	firstServers.Store(s, nil)
+	return func() { firstServers.Delete(s) }
+}
+
+// IsFirstServer reports whether AddFirstServer has recorded a server. A restart changes the process ID.
+func IsFirstServer(port, pid string) bool {
+	_, ok := firstServers.Load(server{port, pid})
 	return ok
 }
 

@@ -13,6 +13,8 @@ import (
 	"runtime"
 	"strconv"
 	"time"
+
+	"dlock/lockcore/internal/rig"
 )
 
 // Host is where all nodes listen. An address, not a name: what "localhost"
@@ -51,6 +53,7 @@ func Addr(number int) string { return net.JoinHostPort(Host, strconv.Itoa(number
 type Port struct {
 	Number int
 	mark   io.Closer
+	forget func() // undoes NoteFirstServer; may be nil
 }
 
 // Reserve finds a port that nothing uses. A node that is down does not
@@ -79,8 +82,17 @@ func Reserve() (*Port, error) {
 	return nil, fmt.Errorf("no free port between %d and %d on %s: %w", firstPort, lastPort, Host, last)
 }
 
+// NoteFirstServer tells this program's Lockers that a process is the first server on the port. It has lost
+// no locks, so they do not wait for the holders of an earlier one. Call it before the port is shared.
+func (p *Port) NoteFirstServer(pid int) { p.forget = rig.AddFirstServer(p.Number, pid) }
+
 // Release gives the port back. It may be called more than once.
-func (p *Port) Release() { p.mark.Close() }
+func (p *Port) Release() {
+	if p.forget != nil {
+		p.forget()
+	}
+	p.mark.Close()
+}
 
 // CloseListener closes a TCP listener, and waits up to a few seconds until its port refuses connections
 // and can be bound again. Close alone does not ensure that: if another goroutine is starting a program,
