@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -51,6 +52,7 @@ var serverEvents = []serverEvent{
 	{name: "CLIENT KILL, two per client", setUp: oneServer(), cause: limitConnections(func(int) int { return 2 * survivalClients })},
 	{name: "dropped packets, no data", setUp: oneServer(), cause: crashSilently, newcomersAfter: 2 * time.Second},
 	{name: "crash, loading for 33 s", setUp: slowLoadingServer, before: saveSlowKeys, cause: crashAndLoadSlowly, newcomersAfter: 31 * time.Second},
+	{name: "crash, no data, 300 ms away", setUp: distantServer, cause: crash, newcomersAfter: downtime / 2},
 }
 
 // stage is the servers of one event.
@@ -59,8 +61,12 @@ type stage struct {
 	primary      *lab.Node
 	operator     *redis.Client // of the primary
 	sentinelAddr string        // "" for a single server
+	routeAddr    string        // by which clients reach the primary from a distance, or ""
 	ttl          time.Duration
 }
+
+// addr is where a client connects to a single server.
+func (s stage) addr() string { return cmp.Or(s.routeAddr, s.primary.Addr()) }
 
 func oneServer(args ...string) func(*testing.B) stage {
 	return func(b *testing.B) stage {

@@ -48,7 +48,7 @@ func (h renewedHold) keep(ctx context.Context) {
 }
 
 func openRenewingDlock(s stage, prefix string) (renewingClient, error) {
-	url := s.primary.URL()
+	url := "redis://" + s.addr()
 	if s.sentinelAddr != "" {
 		url = "redis+sentinel://" + s.sentinelAddr + "/" + primaryName
 	}
@@ -68,7 +68,7 @@ func openRenewingDlock(s stage, prefix string) (renewingClient, error) {
 }
 
 func openRenewingRedsync(s stage, _ string) (renewingClient, error) {
-	options := &redis.UniversalOptions{Addrs: []string{s.primary.Addr()}}
+	options := &redis.UniversalOptions{Addrs: []string{s.addr()}}
 	if s.sentinelAddr != "" {
 		options = &redis.UniversalOptions{Addrs: []string{s.sentinelAddr}, MasterName: primaryName}
 	}
@@ -121,7 +121,7 @@ func renewRedsync(work context.Context, stop context.CancelFunc, mutex *redsync.
 
 // openRenewingRueidislock has the options of openRueidislock.
 func openRenewingRueidislock(s stage, _ string) (renewingClient, error) {
-	options := rueidis.ClientOption{InitAddress: []string{s.primary.Addr()}, ForceSingleClient: true}
+	options := rueidis.ClientOption{InitAddress: []string{s.addr()}, ForceSingleClient: true}
 	if s.sentinelAddr != "" {
 		options = rueidis.ClientOption{InitAddress: []string{s.sentinelAddr}}
 		options.Sentinel.MasterSet = primaryName

@@ -84,8 +84,7 @@ func playAllEvents(b *testing.B, library renewingLibrary) []damage {
 			time.Sleep(time.Duration(i) * time.Second)
 
 			var err error
-			open := func(prefix string) (renewingClient, error) { return library.open(stages[i], prefix) }
-			results[i], err = play(b.Context(), open, event, stages[i])
+			results[i], err = play(b.Context(), library.open, event, stages[i])
 			if err != nil {
 				b.Errorf("%s: %v", event.name, err)
 			}
@@ -95,7 +94,7 @@ func playAllEvents(b *testing.B, library renewingLibrary) []damage {
 	return results
 }
 
-type opener func(prefix string) (renewingClient, error)
+type opener func(s stage, prefix string) (renewingClient, error)
 
 // prefixOf returns the key prefix of a long job. Higher numbers are the short jobs.
 func (e serverEvent) prefixOf(job int) string {
@@ -111,7 +110,7 @@ func play(ctx context.Context, open opener, event serverEvent, s stage) (damage,
 	ctx, cancel := context.WithCancel(ctx)
 	defer w.close(cancel)
 	for i := range survivalClients {
-		client, err := open(event.prefixOf(i / 2))
+		client, err := open(s, event.prefixOf(i/2))
 		if err != nil {
 			return damage{}, err
 		}
@@ -135,7 +134,7 @@ func play(ctx context.Context, open opener, event serverEvent, s stage) (damage,
 		return damage{}, errors.New("a lock was lost before the event")
 	}
 
-	w.startNewcomers(ctx, open, event)
+	w.startNewcomers(ctx, open, event, s.nearby())
 	if err := event.cause(ctx, s); err != nil {
 		return damage{}, err
 	}
@@ -215,7 +214,7 @@ func (w *workload) startLongJobs(ctx context.Context, event serverEvent) error {
 }
 
 // startNewcomers starts clients that have never reached the server, as scheduled jobs do.
-func (w *workload) startNewcomers(ctx context.Context, open opener, event serverEvent) {
+func (w *workload) startNewcomers(ctx context.Context, open opener, event serverEvent, s stage) {
 	if event.newcomersAfter == 0 {
 		return
 	}
@@ -224,7 +223,7 @@ func (w *workload) startNewcomers(ctx context.Context, open opener, event server
 			w.running.Go(func() {
 				// rueidislock cannot be opened while its server is down.
 				for pause := event.newcomersAfter + i*newcomerPause; sleep(ctx, pause) == nil; pause = jobPause {
-					client, err := open(event.prefixOf(job))
+					client, err := open(s, event.prefixOf(job))
 					if err == nil {
 						w.contend(ctx, client, longJobName(job), hold)
 						client.close()
@@ -277,7 +276,7 @@ func (w *workload) close(stopJobs context.CancelFunc) {
 // forgetfulLocks is a library without a server, whose losses a test decides.
 type forgetfulLocks struct{ held sync.Map }
 
-func (f *forgetfulLocks) open(string) (renewingClient, error) {
+func (f *forgetfulLocks) open(stage, string) (renewingClient, error) {
 	return renewingClient{acquire: f.acquire, close: func() {}}, nil
 }
 
