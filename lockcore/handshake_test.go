@@ -98,6 +98,7 @@ func earlierLoadLetsANewClientIn(s *scene) bool {
 	s.net.sites[0].cutAll()
 	time.Sleep(3 * time.Second)
 	s.restartBehind(h, tlstest.Conduct{BeforeTLS: tlstest.Never}, 500*time.Millisecond)
+	s.nodes[0].addUptime(time.Minute) // so that a new client pauses only briefly
 	return s.isOverlapped(h)
 }
 
