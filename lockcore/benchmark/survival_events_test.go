@@ -35,12 +35,15 @@ type serverEvent struct {
 	// newcomersAfter, unless 0, replaces the rivals by new clients, which start from that time into the event. Each
 	// long job then has its own prefix, so that no other job's client can start the quarantine for it.
 	newcomersAfter time.Duration
+	// crowd is the number of further holders. An event with any needs the processor, and is played after the others.
+	crowd int
 }
 
 var serverEvents = []serverEvent{
 	{name: "nothing", setUp: oneServer(), cause: func(context.Context, stage) error { return nil }},
 	{name: "clean restart", setUp: oneServer(), cause: shutDown},
 	{name: "crash, AOF", setUp: oneServer("--appendonly", "yes"), cause: crash},
+	{name: "crash, AOF, crowd over TLS", setUp: tlsServer, cause: crashForLong, aftermath: tlsTTL - survivalTTL - tlsDowntime, crowd: tlsCrowd},
 	{name: "crash, old snapshot", setUp: oneServer(), before: save, cause: crash},
 	{name: "crash, no data", setUp: oneServer(), cause: crash},
 	{name: "crash, over maxmemory", setUp: oneServer("--appendonly", "yes", "--maxmemory", "8mb"), cause: crashWhileFull},
@@ -63,6 +66,7 @@ type stage struct {
 	sentinelAddr string        // "" for a single server
 	routeAddr    string        // by which clients reach the primary from a distance, or ""
 	ttl          time.Duration
+	tlsAddr      string // "" if clients connect without TLS
 }
 
 // addr is where a client connects to a single server.

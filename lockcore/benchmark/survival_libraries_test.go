@@ -52,6 +52,9 @@ func openRenewingDlock(s stage, prefix string) (renewingClient, error) {
 	if s.sentinelAddr != "" {
 		url = "redis+sentinel://" + s.sentinelAddr + "/" + primaryName
 	}
+	if s.tlsAddr != "" {
+		url = "rediss://" + s.tlsAddr + "?skip_verify=true"
+	}
 	locks, err := lockcore.Open([]string{url}, lockcore.WithTTL(s.ttl), lockcore.WithPrefix(prefix))
 	if err != nil {
 		return renewingClient{}, err
@@ -71,6 +74,9 @@ func openRenewingRedsync(s stage, _ string) (renewingClient, error) {
 	options := &redis.UniversalOptions{Addrs: []string{s.addr()}}
 	if s.sentinelAddr != "" {
 		options = &redis.UniversalOptions{Addrs: []string{s.sentinelAddr}, MasterName: primaryName}
+	}
+	if s.tlsAddr != "" {
+		options = &redis.UniversalOptions{Addrs: []string{s.tlsAddr}, TLSConfig: anyCertificate()}
 	}
 	client := redis.NewUniversalClient(options)
 	locks := redsync.New(goredis.NewPool(client))
@@ -125,6 +131,10 @@ func openRenewingRueidislock(s stage, _ string) (renewingClient, error) {
 	if s.sentinelAddr != "" {
 		options = rueidis.ClientOption{InitAddress: []string{s.sentinelAddr}}
 		options.Sentinel.MasterSet = primaryName
+	}
+	if s.tlsAddr != "" {
+		options.InitAddress = []string{s.tlsAddr}
+		options.TLSConfig = anyCertificate()
 	}
 	locks, err := rueidislock.NewLocker(rueidislock.LockerOption{
 		ClientOption:   options,

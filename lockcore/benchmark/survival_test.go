@@ -76,21 +76,32 @@ func playAllEvents(b *testing.B, library renewingLibrary) []damage {
 	}
 
 	results := make([]damage, len(serverEvents))
+	playEvent := func(i int) {
+		defer stages[i].close()
+		var err error
+		results[i], err = play(b.Context(), library.open, serverEvents[i], stages[i])
+		if err != nil {
+			b.Errorf("%s: %v", serverEvents[i].name, err)
+		}
+	}
+
 	var playing sync.WaitGroup
+	var crowded []int
 	for i, event := range serverEvents {
+		if event.crowd > 0 {
+			crowded = append(crowded, i)
+			continue
+		}
 		playing.Go(func() {
-			defer stages[i].close()
 			// Events at the same instant would compete for the processor.
 			time.Sleep(time.Duration(i) * time.Second)
-
-			var err error
-			results[i], err = play(b.Context(), library.open, event, stages[i])
-			if err != nil {
-				b.Errorf("%s: %v", event.name, err)
-			}
+			playEvent(i)
 		})
 	}
 	playing.Wait()
+	for _, i := range crowded {
+		playEvent(i)
+	}
 	return results
 }
 
@@ -117,6 +128,9 @@ func play(ctx context.Context, open opener, event serverEvent, s stage) (damage,
 		w.clients = append(w.clients, client)
 	}
 
+	if err := w.startCrowd(ctx, event.crowd, open, s); err != nil {
+		return damage{}, err
+	}
 	w.startShortJobs(ctx)
 	if err := w.runEarlierJobs(ctx); err != nil {
 		return damage{}, err
@@ -146,6 +160,7 @@ func play(ctx context.Context, open opener, event serverEvent, s stage) (damage,
 // workload is the jobs of one event. Each has its own client, like a separate process.
 type workload struct {
 	clients  []renewingClient
+	crowd    []renewingClient
 	running  sync.WaitGroup
 	holds    []renewedHold
 	overlaps atomic.Int64
@@ -268,7 +283,7 @@ func (w *workload) damage() damage {
 func (w *workload) close(stopJobs context.CancelFunc) {
 	stopJobs()
 	w.running.Wait()
-	for _, client := range w.clients {
+	for _, client := range slices.Concat(w.clients, w.crowd) {
 		client.close()
 	}
 }
