@@ -25,6 +25,7 @@
 //     takes back a renewal that a trace shows to be a release and an acquisition.
 //   - hot.go, overrun.go, lost*.go and failover.go detect those conditions. count.go follows a value that only rises.
 //   - refutation.go decides when tokens without a quorum are only a race or a leftover.
+//     hiddencopy.go keeps a lock from being free while its only copies are on unreachable nodes.
 //   - buildlock.go builds the Lock, and age.go decides its HeldSince. gaps.go keeps a time without replies out of it,
 //     and inheritedidle.go an idle time that may be false. startbounds.go has the record of each bound and its source.
 //   - memory.go has what other runs have seen, and reported.go keeps the part from another machine apart.

@@ -226,7 +226,7 @@ func (c *Case) partialAdvice() string {
 		return "Wait for the quarantine to end."
 	}
 	check := "Check whether the holder is still running. "
-	if c.lossExplainsMinority() {
+	if c.lossExplainsMinority() || c.storesOnlyRival() {
 		check = "" // the finding about the loss says what to do
 	}
 	if c.lock.Expiry.Never {
@@ -310,6 +310,9 @@ func (c *Case) partialText() string {
 	}
 	if c.lossExplainsMinority() {
 		return text
+	}
+	if c.storesOnlyRival() {
+		return text + " Its token is not that of the holder that lost the lock: an acquire or release did not finish."
 	}
 	votes := fmt.Sprintf("The token has the votes of %s; quorum is %d.", outOf(names, l.Votes.Of), l.Votes.Need)
 	if l.attemptedInQuarantine {

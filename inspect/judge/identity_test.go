@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -30,6 +31,32 @@ func TestADenialDoesNotChangeWhetherAKeyIsALock(t *testing.T) {
 			if ruling.Unwanted == c.listed {
 				t.Errorf("%s, sample %d: listed is %v", name, i, !ruling.Unwanted)
 			}
+		}
+	}
+}
+
+func TestAPossibleLockSaysThatItIsRenewed(t *testing.T) {
+	const key = "scheduler:leader"
+	reading := evidence.Decode(dialect.Text(key, "sched-2:30734"), dialect.Libraries{})
+	history := NewHistory(usual(Rules{Libraries: &dialect.Libraries{}, Mask: true}, 1))
+	track := &Track{}
+	node := &NodeStatus{Name: "n1", State: NodeUp}
+	now := time.Now()
+	for second := range 8 {
+		now = now.Add(time.Second)
+		ttl := time.Duration(9-second%3) * time.Second
+		sample := evidence.Sample{Presence: evidence.Present, Reading: reading, Life: ttl, Asked: when(now)}
+		history.Begin(now, time.Second)
+		l := history.Step(track, ID{Key: key}, Ballots{{Node: node, Answers: true, Sampled: true, Sample: sample}}).Lock
+		history.End()
+
+		text := textOfFinding(*l, evidence.FindingPerhaps)
+		wasRenewed := second >= 3
+		if strings.Contains(text, "has seen it renewed") != wasRenewed || strings.Contains(text, "its name") == wasRenewed {
+			t.Errorf("after %ds the finding says %q", second, text)
+		}
+		if _, isMasked := dialect.Masked(l.Owners[0].Token); !isMasked || l.Status().Name != StatusPerhaps {
+			t.Errorf("after %ds: value %q, status %s", second, l.Owners[0].Token, l.Status())
 		}
 	}
 }

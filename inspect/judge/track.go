@@ -87,6 +87,7 @@ type holder struct {
 type nodeTrack struct {
 	presence    evidence.Presence
 	never, torn bool
+	outlived    bool // the hold of this copy has ended elsewhere; see hiddencopy.go
 	ttl         time.Duration
 	asked       *evidence.Trip
 	reading     *evidence.Reading
@@ -291,7 +292,7 @@ func (c *Case) rememberSamples() {
 			s := &b.Sample
 			tr.nodes[n] = nodeTrack{
 				presence: s.Presence, never: s.Never, torn: b.Parts != nil && b.Parts.torn,
-				ttl: s.Life, asked: s.Asked, reading: s.Reading, last: tr.nodes[n].last,
+				ttl: s.Life, asked: s.Asked, reading: s.Reading, last: tr.nodes[n].last, outlived: tr.nodes[n].outlived,
 			}
 		}
 	}

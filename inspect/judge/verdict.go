@@ -277,6 +277,8 @@ func (c *Case) decide() {
 	c.discountDigests()
 	c.trackQuorums()
 	c.discountLeftovers()
+	c.markOutlivedCopies()
+	c.countHiddenCopies()
 	unknownSinceGone := c.track.gone && c.verdict.State == Unknown
 	if unknownSinceGone && !c.ballots.anyHolds() && c.awaitedUntil().IsZero() {
 		// The lock was seen to be gone before the nodes became unreachable, and no client is known to have tried since.

@@ -67,7 +67,7 @@ func TestEmptyListExplainsItself(t *testing.T) {
 		words []string
 		not   string
 	}{
-		"nothing":      {nothing(), []string{"No locks found: no keys match lock:*.", "on 5 nodes, 3 passes so far", "--all", "--match", "another database"}, "may be locks"},
+		"nothing":      {nothing(), []string{"No locks found: no keys match lock:*.", "on 5 nodes, 3 passes so far", "--all", "--match", "another database"}, "possible lock"},
 		"scanning":     {scanning, []string{"Scanning for locks: 17 keys found so far"}, "No locks found"},
 		"scan stopped": {cut, []string{"list may be incomplete"}, ""},
 		"denied":       {denied, []string{"some commands are denied"}, ""},

@@ -31,7 +31,7 @@ func Doubt(l *evidence.Listing, why string) {
 	l.Remarks = []evidence.Remark{{
 		ID:       evidence.FindingPerhaps,
 		Severity: evidence.Low,
-		Text:     "This key may be a lock or data: " + why + ".",
+		Text:     "This key is a possible lock: " + why + ".",
 		Advice:   "Check how the application uses this key.",
 	}}
 }

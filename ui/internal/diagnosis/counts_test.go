@@ -64,7 +64,7 @@ func TestALockWhoseHoldsEndGetsItsOwnCounts(t *testing.T) {
 }
 
 func TestAPossibleLockGetsCountsOnceItIsAcquiredAgain(t *testing.T) {
-	for acquisitions, want := range map[int]string{1: "!changed hands", 9: "may be a lock or data. It changed hands 9 times in 14s"} {
+	for acquisitions, want := range map[int]string{1: "!changed hands", 9: "is a possible lock. It changed hands 9 times in 14s"} {
 		s := diagnosistest.New()
 		s.Add("lock:a", assessment{Age: young}).Flags = []inspect.Flag{inspect.Perhaps}
 		survey := surveyOf(s, 14*time.Second, asking("lock:a"), func(r *Run) {

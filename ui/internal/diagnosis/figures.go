@@ -39,7 +39,7 @@ func (w Writer) Figures(c Case) Figures {
 		return f
 	}
 
-	holders := lockdesc.HoldersOf(c.Lock)
+	holders := lockdesc.HoldersOf(lockdesc.WithLostHolder(c.Lock))
 	for i := range holders.Len() {
 		client := holders.At(i)
 		if client.IsKnown() && client.Role != lockdesc.Attempt {

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 )
 
@@ -17,7 +18,7 @@ func (c explainedLock) firstResponse() text.Safe {
 	case inspect.StatusTwoHolders:
 		return c.responseToTwoHolders()
 	case inspect.StatusLost:
-		return "Check whether the holder that lost it is still running; if so, stop it"
+		return "Check whether " + c.lostHolder() + " is still running; if so, stop it"
 	case inspect.StatusConvoy:
 		return "Shorten the work under the lock, or split the lock by key"
 	case inspect.StatusUnknown:
@@ -29,6 +30,16 @@ func (c explainedLock) firstResponse() text.Safe {
 		return "Do not restart any node that stores it"
 	}
 	return responseToBug(c.harmfulBug())
+}
+
+// lostHolder has a name only if the nodes store another client's token, or did so last.
+func (c explainedLock) lostHolder() text.Safe {
+	o, isLost := c.Lock.LostHolder()
+	client := lockdesc.ClientOf(c.Lock, &o)
+	if isLost && client.IsKnown() && !c.OmitsHolder {
+		return client.ID(c.format()) + ", which lost it,"
+	}
+	return "the holder that lost it"
 }
 
 const afterStoppedRenewals = "Renewals stopped: look for a pause or crash, and for work done twice"

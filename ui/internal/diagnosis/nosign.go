@@ -80,7 +80,7 @@ func (c explainedLock) asData(a Answer) Answer {
 // asPossibleData is [explainedLock.asData] for a key that passes for a lock by its value and TTL alone.
 func (c explainedLock) asPossibleData(a Answer) Answer {
 	a = c.asData(a)
-	a.Sentence = c.key + " may be data or a lock: its value and TTL fit both, and dlock saw no other sign of a lock."
+	a.Sentence = c.key + " is only a possible lock: its value and TTL also fit data, and dlock saw no other sign of a lock."
 	a.Evidence = slices.DeleteFunc(a.Evidence, func(f Fact) bool { return f.Topic == AboutHolder || f.Topic == AboutUsually })
 	return a
 }

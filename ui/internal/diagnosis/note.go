@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"dlock/inspect"
 	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // The notes on suspects and other holds, in dlock why and in the live view.
@@ -22,7 +23,6 @@ const (
 	noteTakenOver    text.Safe = "taken over"
 	noteStuck        text.Safe = "may be stuck"
 	noteWaiters      text.Safe = "clients wait"
-	noteData         text.Safe = "may be data"
 	noteHeld         text.Safe = "still held"
 	noteRenewed      text.Safe = "renewed"
 	noteChanges      text.Safe = "value changes; may be busy"
@@ -61,7 +61,7 @@ func (c Case) Note() text.Safe {
 	case !c.isQuiet():
 		return noteWaiters
 	case !c.Lock.Sure():
-		return noteData
+		return words.PossibleLock
 	}
 	return noteHeld
 }

@@ -81,7 +81,7 @@ func ClientOf(l *inspect.Lock, o *inspect.Owner) Client {
 	c.lock = l
 	c.mode = o.Mode
 	c.Role = RoleOf(l, o)
-	c.Last = len(o.Votes) == 0 && (l.State == inspect.Expired || l.State == inspect.Unknown)
+	c.Last = len(o.Votes) == 0 && (l.State == inspect.Expired || l.State == inspect.Unknown || isLostHolder(l, o))
 	connection, isTraced := l.HeardHolder(o.Token)
 	if isTraced {
 		return c.WithTrace(connection)

@@ -16,7 +16,7 @@ type Holders struct {
 
 // HoldersOf returns those that the nodes store now. During an outage, [Of] prefers the last holder to an attempt.
 func HoldersOf(l *inspect.Lock) Holders {
-	if len(l.Owners) < 2 || l.Disputed() {
+	if len(l.Owners) < 2 || l.Disputed() || beginsWithLostHolder(l) {
 		return Holders{l, l.Owners}
 	}
 	return Holders{l, l.Owners[:max(1, len(l.Holders()))]}

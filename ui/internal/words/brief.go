@@ -83,7 +83,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	r.Facts = slices.Concat(r.Facts, holders, d.All(FactAddress))
 
 	waiting := len(r.Facts) // a small panel keeps what a sample was taken for
-	if sign := l.Sign(b.Snapshot.At); l.Sure() && (sign.Alive() || sign.Silent()) {
+	if ShowsSign(l, b.Snapshot.At) {
 		r.Facts = append(r.Facts, shortened(d.All(FactLiveness))...)
 	}
 	if l.Heard == nil {

@@ -164,10 +164,8 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 			"Use independent primaries; press 2 to view nodes.", Fact{}))
 	}
 	if f := nodeFinding(b.Snapshot, evidence.FindingBareQuorum); f != nil {
-		head := Fact{
-			Label: StatusWord(inspect.Status{Name: inspect.StatusDegraded}),
-			Text:  "locks are " + meanings[inspect.StatusDegraded],
-		}
+		// This leads only if no row has a problem, as after an outage. So its label must be no lock's status.
+		head := Fact{Label: "WARNING", Text: "held locks are " + meanings[inspect.StatusDegraded]}
 		all = append(all, advising(headBareQuorum, head, Prose(f.Advice), Fact{}))
 	}
 	severe := severeNodeFinding(b.Snapshot)
@@ -253,7 +251,7 @@ func (b Briefing) gapCandidates(c Census) (all []candidate) {
 		all = append(all, unseen)
 	}
 	if n := c.hints.unsure; n > 0 {
-		message := "waiters unknown for " + Plural(n, "possible lock", "possible locks")
+		message := "waiters unknown for " + PossibleLocks(n)
 		unsure := advising(headUnseen, noAlarmBut(message), hangAdvice, Fact{})
 		unsure.traces = true
 		all = append(all, unsure)

@@ -41,7 +41,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 			"INCOMPLETE", []string{"1 more lock", "Press a to search"}},
 		"a bare quorum": {changes{func(s *inspect.Snapshot) {
 			s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "bare-quorum", Severity: inspect.Medium, Advice: "Do not restart."}}}
-		}}, "DEGRADED", []string{"Do not restart."}},
+		}}, "WARNING", []string{"missing on a reachable node", "Do not restart."}},
 		"both":                  {changes{firstScan, locked, evicts}, "INCOMPLETE", []string{"first scan", "database 1 has unchecked locks", "n1 drops"}},
 		"an unscanned database": {changes{database(inspect.Database{Number: 1, Keys: 9})}, "NO ALERTS", []string{"database 1 has not been fully scanned"}},
 		"an old scan":           {changes{func(s *inspect.Snapshot) { s.Scan.AsOf = ago(20 * time.Second) }}, "NO ALERTS", []string{"last 20s may be missing"}},

@@ -67,7 +67,8 @@ func Describe(b Briefing, l *inspect.Lock) Description {
 		return d
 	}
 	o, hasHolder := l.Holder()
-	hasOneHolder := hasHolder && !l.Disputed() && len(l.Holders()) < 2
+	_, isRival := l.LostHolder()
+	hasOneHolder := hasHolder && !isRival && !l.Disputed() && len(l.Holders()) < 2
 	if hasOneHolder && l.Heard != nil {
 		d = append(d, HeardFrom(l, o, b.Now))
 	}
@@ -109,6 +110,12 @@ func DescribeOwner(b Briefing, l *inspect.Lock, o inspect.Owner) Fact {
 
 // owners says who holds the lock, or else who claims it where.
 func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
+	lost, isLost := l.LostHolder()
+	if isLost {
+		alone := *l
+		alone.Owners = []inspect.Owner{lost}
+		return []Fact{b.holder(&alone)}
+	}
 	if len(l.Owners) == 0 {
 		return nil
 	}

@@ -27,7 +27,7 @@ const NoHolderLeft = "the key exists, but its value shows that the lock has expi
 // Rows counts the rows of a list of locks. Its parts add up to the length of the list.
 type Rows struct {
 	Locks    int // a lock that is gone counts as long as it is a problem
-	Possible int // keys that may be data
+	Possible int // possible locks, and named keys that look like data
 	Gone     int
 }
 

@@ -9,6 +9,13 @@ import (
 	"dlock/ui/internal/text"
 )
 
+// ShowsSign reports whether the lock's renewals are worth a mark or a line. Data is not expected to be renewed, so a
+// possible lock has one only while it is.
+func ShowsSign(l *inspect.Lock, read time.Time) bool {
+	sign := l.Sign(read)
+	return sign.Alive() && !l.Has(inspect.Data) || sign.Silent() && l.Sure()
+}
+
 // signText judges as of the time of the last read, after which a renewal cannot have been seen.
 func signText(l *inspect.Lock, read, now time.Time) text.Safe {
 	lastRenewal := onlyIf(!l.LastRenewal.IsZero(), "; last renewal "+Coarse(now, l.LastRenewal)+" ago")

@@ -51,7 +51,7 @@ func OtherNamesUnread(p inspect.Progress) text.Safe {
 
 // MorePossible counts the possible locks that have no row, and names their largest group.
 func MorePossible(p inspect.Progress) text.Safe {
-	return "about " + Unsure(p.MorePossible) + onlyIf(p.LargestGroup != "", ", such as "+text.Argument(p.LargestGroup))
+	return "about " + PossibleLocks(p.MorePossible) + onlyIf(p.LargestGroup != "", ", such as "+text.Argument(p.LargestGroup))
 }
 
 // Unread says how many keys a search left out, "" for none.
@@ -79,10 +79,11 @@ func Missed(p inspect.Progress) text.Safe {
 	return onlyIf(p.Misses > 0, "locks held under "+text.Seconds((p.Misses+step-1).Truncate(step))+" can be missed")
 }
 
-// Unsure counts keys that are only possible locks.
-func Unsure(n int) text.Safe {
-	return Plural(n, "key that may be a lock or data", "keys that may be locks or data")
-}
+// PossibleLock is the one term for a key with the status PERHAPS.
+const PossibleLock text.Safe = "possible lock"
+
+// PossibleLocks counts such keys.
+func PossibleLocks(n int) text.Safe { return Plural(n, PossibleLock, PossibleLock+"s") }
 
 // NotWithMany is why a release of many leaves a key out.
 const NotWithMany text.Safe = "it may be data"

@@ -40,7 +40,7 @@ func Stated(l *inspect.Lock, now time.Time) text.Safe {
 	}
 	switch {
 	case l.State == inspect.Held && !l.Sure() && l.Stated.IsJob():
-		return stated + "; not checked, since the key may be data"
+		return stated + "; not checked, since the key is only a possible lock"
 	case l.Standing(now) == inspect.AgeUnknown:
 		return stated + "; the age of this hold is " + UncertainAge(l.Age(now))
 	}

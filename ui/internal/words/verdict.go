@@ -31,7 +31,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.Has(inspect.Data):
 		return "this key does not look like a lock, but clients may still use it as one"
 	case l.Has(inspect.Perhaps):
-		return "this key may be a lock or data"
+		return "this key is a possible lock"
 	case v.Live && status.Name == inspect.StatusTwoHolders:
 		return whyTwoHolders(l)
 	case v.Live && lockdesc.StatusOf(l).Name == inspect.StatusLost:
@@ -44,12 +44,18 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return whyHeld(l) + butReplicas(s.Target, l)
 	case l.State == inspect.Split:
 		return "no quorum: nodes store different tokens"
-	case l.State == inspect.Partial && len(l.Owners) == 1 && l.MayBeAttempt(&l.Owners[0]):
+	case l.State == inspect.Partial && len(l.Owners) == 1 && isWaitingAttempt(l):
 		return "no quorum: granted by " + lockdesc.VotesOf(l).Text() + "; its client is probably waiting"
 	case l.State == inspect.Partial:
 		return "no quorum: found on " + lockdesc.VotesOf(l).Text() + "; its holder may still be running"
 	}
 	return whyUnknown(l)
+}
+
+// isWaitingAttempt is false for a token that was left before the lock was lost, whose client may have given up long ago.
+func isWaitingAttempt(l *inspect.Lock) bool {
+	_, isLost := l.LostHolder()
+	return !isLost && l.MayBeAttempt(&l.Owners[0])
 }
 
 const whyHot text.Safe = "the holder changes between refreshes"
@@ -167,7 +173,11 @@ func whyGone(l *inspect.Lock, now time.Time) text.Safe {
 	} else if findingOf(l, evidence.FindingLeftover) != nil {
 		why = "not held; a minority of nodes has a leftover token"
 	} else if !l.GoneAt.IsZero() {
-		why = "the key was removed " + lockdesc.GoneFor(l, now, Coarse(now, l.GoneAt), "at least ") + " ago"
+		ending := text.Safe("the key was removed ")
+		if l.Votes.Unreachable > 0 { // those nodes may still store it
+			ending = "the hold ended "
+		}
+		why = ending + lockdesc.GoneFor(l, now, Coarse(now, l.GoneAt), "at least ") + " ago"
 	}
 	if kind, end := l.LastEnd(); kind == inspect.Operator {
 		why = "force-released; " + why

@@ -47,7 +47,7 @@ func writeStatements(pg *output.Page, s *inspect.Snapshot) {
 	for i, m := range matchStatements(s) {
 		matches := words.Plural(m.Locks, "lock", "locks")
 		if m.Possible > 0 {
-			matches += ", and " + text.Count(m.Possible) + " that may be data"
+			matches += ", and " + words.PossibleLocks(m.Possible)
 		}
 		hasPossible = hasPossible || m.Possible > 0
 		hasUnmatched = hasUnmatched || m.Locks+m.Possible == 0
@@ -67,7 +67,7 @@ func writeStatements(pg *output.Page, s *inspect.Snapshot) {
 			"It must match the whole key, with a prefix such as lock:.")
 	}
 	if hasPossible {
-		pg.Paragraph(2, `No limit is checked on a key that may be data. Correct the glob, or add it to "locks" in the config file.`)
+		pg.Paragraph(2, `No limit is checked on a possible lock. Correct the glob, or add it to "locks" in the config file.`)
 	}
 }
 

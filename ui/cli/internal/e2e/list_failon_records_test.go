@@ -60,7 +60,7 @@ func TestLoansArePossibleLocksAndFailNoCheck(t *testing.T) {
 	}
 	harness.WantCode(t, s.Run("ls", "--fail-on", byAge, "--from", file), exit.OK)
 	harness.WantPrinted(t, s.Run("ls"), exit.OK, `(PERHAPS +ebook:lease:\d+ [^\n]*\n){10}`)
-	harness.WantOnEitherStream(t, s.Run("doctor"), "may be a lock or data", "!Held for", "!MEDIUM")
+	harness.WantOnEitherStream(t, s.Run("doctor"), "is a possible lock", "!Held for", "!MEDIUM")
 
 	chosen := s.Run("ls", "ebook:*", "--fail-on", "stuck")
 	harness.WantPrinted(t, chosen, exit.Trouble, "30 locks stuck")

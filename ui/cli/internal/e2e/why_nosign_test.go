@@ -52,7 +52,7 @@ func TestAShortValueWithATTLNeedsAnotherSignOfALock(t *testing.T) {
 			e := whyOnTerminal(s, c.key, c.key)
 			harness.WantOnEitherStream(t, e, c.want)
 			if c.want == "!--token" {
-				harness.WantOnEitherStream(t, e, "may be data or a lock", "run dlock release KEY")
+				harness.WantOnEitherStream(t, e, "is only a possible lock", "run dlock release KEY")
 			}
 		})
 	}

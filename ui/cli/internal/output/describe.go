@@ -156,7 +156,7 @@ func (pg *Page) holding(s *inspect.Snapshot, l *inspect.Lock) {
 	}
 
 	facts := []words.Fact{d.Of(words.FactExpiry), d.Of(words.FactAge)}
-	if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) { // one read seldom shows either
+	if words.ShowsSign(l, s.At) { // one read seldom shows either
 		facts = append(facts, d.Of(words.FactLiveness))
 	}
 	for _, f := range facts {

@@ -434,7 +434,7 @@ func (r report) totals(s *record.Summary) {
 	r.line("* Total observed: %s, %s, %s",
 		output.Count(locks, "lock"), output.Count(holds, "acquisition"), output.Count(handOvers, "handover"))
 	if possible > 0 {
-		r.line("* Also listed: %s", words.Unsure(possible))
+		r.line("* Also listed: %s", words.PossibleLocks(possible))
 	}
 }
 

@@ -45,7 +45,6 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"no TTL", "never expires, but is too young to be a problem", redis},
 			{"muted", "unconfirmed alarms are off for its group", true},
 			{"GROUP", "keys that differ only in an ID; enter lists them", true},
-			{"data?", "its keys may be locks or data", redis},
 		},
 		{{"LOCK", "the key, or the pattern of a group", true}},
 		{
@@ -65,8 +64,7 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"queue key for", "a helper key, such as a queue of waiters, without its lock", redis},
 			{"5 locks", "held in a group; " + sc.Glyph.More + " if the number is rising", true},
 			{sc.Glyph.AtLeast + "30/min", "a group's recent acquisitions; polling misses short holds", true},
-			{"5 keys", "those of a group that may be locks or data", redis},
-			{"+ 5 possible", "the same, beside the locks of that group", redis},
+			{"5 possible", "a group's possible locks, whose status is PERHAPS", redis},
 		},
 		{
 			{"TTL", "time left unless renewed; the bar is its share of the full TTL", true},

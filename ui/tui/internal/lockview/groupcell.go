@@ -19,10 +19,7 @@ func (g *GroupRow) hasOnlyPossibleLocks() bool { return g.held == 0 && g.possibl
 
 // note follows the badge.
 func (g *GroupRow) note() text.Safe {
-	if g.muted > 0 {
-		return "muted"
-	}
-	return fn.OnlyIf(g.hasOnlyPossibleLocks(), "data?")
+	return fn.OnlyIf(g.muted > 0, "muted")
 }
 
 func (g *GroupRow) nameStyle(sc *screen.Context) draw.Style {
@@ -46,7 +43,7 @@ func groupSize(sc *screen.Context, g *GroupRow, w int) (draw.Style, text.Safe) {
 	case words.QuorumLost(sc.Target()) && !g.problem.Known:
 		return sc.Dim, "?"
 	case g.hasOnlyPossibleLocks():
-		return sc.Dim, words.Plural(g.possible, "key", "keys")
+		return sc.Dim, screen.FirstWithin(w, words.PossibleLocks(g.possible), text.Count(g.possible)+" possible")
 	case g.activity.growth() > 0:
 		st = sc.Strong
 		size = sc.Glyph.More + size

@@ -16,7 +16,7 @@ func TestTheTitleOfAFilteredList(t *testing.T) {
 	s.Scan = inspect.Progress{Match: []string{"lock:*"}, Others: 1}
 	sc := tuitest.ContextOf(&s, 120, 36)
 	var v View
-	if title, _, _ := v.lines(sc, 120, 20); !strings.HasPrefix(string(title), "Locks in lock:*, and 1 key that may be data, about 1 more") {
+	if title, _, _ := v.lines(sc, 120, 20); !strings.HasPrefix(string(title), "Locks in lock:*, and 1 possible lock, about 1 more") {
 		t.Error(title)
 	}
 	v.Filter = filter.Parse("zzz")

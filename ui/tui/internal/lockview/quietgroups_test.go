@@ -79,7 +79,7 @@ func TestAQuietGroupComesLastAndIsCounted(t *testing.T) {
 	}
 	v.Move(len(v.Rows))
 	shown := slices.Concat(sc.Header(), v.Render(sc))
-	for _, want := range []string{"72 locks  ", "300 keys that may be data", "60 locks", "GROUP data?", "300 keys"} {
+	for _, want := range []string{"72 locks  ", "and 300 possible locks", "60 locks", "  300 possible"} {
 		tuitest.LineWith(t, shown, want)
 	}
 }

@@ -14,7 +14,7 @@ func TestTheSummarySaysWhatASearchOfAllKeysWouldAdd(t *testing.T) {
 		want string
 	}{
 		{inspect.Progress{Match: []string{"lock:*"}, Outside: 1}, "keys with other names (a:"},
-		{inspect.Progress{Match: []string{"lock:*"}, MorePossible: 5}, "about 5 more PERHAPS keys (a:"},
+		{inspect.Progress{Match: []string{"lock:*"}, MorePossible: 5}, "about 5 more possible locks (a:"},
 		{inspect.Progress{Match: []string{"lock:*"}}, ""},
 		{inspect.Progress{Match: []string{"*"}, Outside: 1, MorePossible: 7}, ""},
 	} {
