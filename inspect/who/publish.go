@@ -31,6 +31,7 @@ func newLock(t trace.Lock, offset time.Duration, describe func(addr string, seen
 		unique:          t.Unique,
 		checksToken:     t.ChecksToken,
 		triedTokens:     t.TriedTokens,
+		TriedPlainValue: t.TriedPlainValue,
 		DeletedByOthers: t.DeletedByOthers,
 		StrayReleases:   t.StrayReleases,
 		jobQueue:        t.JobQueue,

@@ -145,6 +145,7 @@ type Lock struct {
 	Acquisitions, FailedAttempts   int
 	Acquirers                      []Acquirer // the most frequent first
 	DeletedByOthers, StrayReleases int        // see [trace.Lock]
+	TriedPlainValue                bool       // see [trace.Lock.TriedPlainValue]
 	jobQueue                       bool       // see [trace.Lock.JobQueue]
 	// WithoutQuorum has the hosts whose attempts the traced node of a Redlock has granted, although they seem to reach no
 	// quorum. Those count as failed, and not as acquisitions.

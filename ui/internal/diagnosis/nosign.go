@@ -20,7 +20,18 @@ func (c explainedLock) hasSignOfLock() bool {
 	l := c.Lock
 	isNamedAsLock := dialect.MentionsLock(l.ID.Key) || l.Stated != nil
 	hasLockContent := c.Run.Stored.hasLockContent || c.hasFormOfLock()
-	return c.Class() == Problem || !l.MayBeData() || isNamedAsLock || hasLockContent || c.isTried() || c.isLikeUsedLocks()
+	isUsedAsLock := c.Class() == Problem || c.isTried() || c.isLikeUsedLocks()
+	return !l.MayBeData() || isNamedAsLock || hasLockContent || isUsedAsLock && !c.differsFromAttempts()
+}
+
+// differsFromAttempts reports whether the key stores a record, and refuses clients that offer a plain value. None of
+// them has acquired it like that, so their use of it says nothing about what is stored.
+func (c explainedLock) differsFromAttempts() bool {
+	return c.Run.Stored.isRecord && c.Run.Samples[c.Lock.ID.Key].TriedPlainValue && c.hasRefused()
+}
+
+func (c explainedLock) hasRefused() bool {
+	return c.Demand.Certain() || c.Lock.RefusedAttempts() > 0 || c.Run.Samples[c.Lock.ID.Key].FailedAttempts > 0
 }
 
 // hasFormOfLock reports whether a key that passes for a lock has a library's format, or names its holder's process.
@@ -35,8 +46,7 @@ func (c Case) hasFormOfLock() bool {
 func (c explainedLock) isTried() bool {
 	createsIfMissing := func(sent trace.CommandCount) bool { return strings.HasSuffix(sent.Name, "SETNX") }
 	traced := c.Run.Samples[c.Lock.ID.Key]
-	wasRefused := c.Demand.Certain() || c.Lock.RefusedAttempts() > 0 || traced.FailedAttempts > 0
-	return wasRefused || traced.Acquisitions > 0 || slices.ContainsFunc(c.Run.Commands, createsIfMissing)
+	return c.hasRefused() || traced.Acquisitions > 0 || slices.ContainsFunc(c.Run.Commands, createsIfMissing)
 }
 
 // isLikeUsedLocks reports whether clients were seen to acquire and release keys with similar names.
@@ -69,6 +79,9 @@ func isLabel(s string) bool {
 
 // asData replaces the verdict and the steps of a key without a sign of a lock.
 func (c explainedLock) asData(a Answer) Answer {
+	if c.differsFromAttempts() {
+		return c.asMistakenRecord(a)
+	}
 	search := c.searchForLock()
 	search.Kind = StepSearch
 	search.Advice = c.ifItIsALock()
@@ -79,11 +92,25 @@ func (c explainedLock) asData(a Answer) Answer {
 
 // asPossibleData is [explainedLock.asData] for a key that passes for a lock by its value and TTL alone.
 func (c explainedLock) asPossibleData(a Answer) Answer {
+	if c.differsFromAttempts() {
+		return c.asMistakenRecord(a)
+	}
 	a = c.asData(a)
 	a.Sentence = c.key + " is only a possible lock: its value and TTL also fit data, and dlock saw no other sign of a lock."
-	a.Evidence = slices.DeleteFunc(a.Evidence, func(f Fact) bool { return f.Topic == AboutHolder || f.Topic == AboutUsually })
+	a.Evidence = slices.DeleteFunc(a.Evidence, isAboutHold)
 	return a
 }
+
+// asMistakenRecord is [explainedLock.asData] for a record whose key the clients take for that of their lock.
+func (c explainedLock) asMistakenRecord(a Answer) Answer {
+	const fix = "Check whether those clients lock the key of their data. If so, give the lock a key of its own."
+	a.Sentence = c.key + " looks like data: it stores a record, which differs from the plain value of the attempts that it has refused."
+	a.Evidence = slices.DeleteFunc(a.Evidence, isAboutHold)
+	a.Steps = []Step{{Kind: StepFix, Advice: words.Join(" ", fix, c.ifItIsALock())}}
+	return a
+}
+
+func isAboutHold(f Fact) bool { return f.Topic == AboutHolder || f.Topic == AboutUsually }
 
 // ifItIsALock serves the locks that look just like data. It has no command that could be pasted unchanged.
 func (c explainedLock) ifItIsALock() text.Safe {

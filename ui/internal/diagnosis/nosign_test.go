@@ -2,12 +2,14 @@ package diagnosis
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 )
 
@@ -82,6 +84,28 @@ func TestOnlyASignOfALockLeadsToARelease(t *testing.T) {
 		s := surveyOfHash(c.key, c.change)
 		answer := s.writer().Explain(*s.Asked)
 		if (answer.Steps[0].Kind == StepSearch) != c.isData {
+			t.Errorf("%s: %s %s", name, answer.Sentence, flat(answer.Steps...))
+		}
+	}
+}
+
+func TestAttemptsWithAPlainValueAreNoSignThatARecordIsALock(t *testing.T) {
+	for name, c := range map[string]struct {
+		key                           string
+		isRecord, isPlain, isMistaken bool
+	}{
+		"a record and tokens":  {key: "tides", isRecord: true, isPlain: true, isMistaken: true},
+		"a record and records": {key: "tides", isRecord: true},
+		"a token and tokens":   {key: "tides", isPlain: true},
+		"a lock word":          {key: "tides:locked", isRecord: true, isPlain: true},
+	} {
+		s := surveyOfHash(c.key, func(_ *scene, r *Run) {
+			r.Stored.isRecord = c.isRecord
+			r.Samples = map[string]who.Lock{c.key: {FailedAttempts: 9, TriedPlainValue: c.isPlain}}
+		})
+		answer := s.writer().Explain(*s.Asked)
+		saysSo := strings.Contains(string(answer.Sentence), "differs from the plain value")
+		if saysSo != c.isMistaken || answer.hasRelease() && c.isMistaken || (answer.Steps[0].Kind == StepRelease) == c.isMistaken {
 			t.Errorf("%s: %s %s", name, answer.Sentence, flat(answer.Steps...))
 		}
 	}
