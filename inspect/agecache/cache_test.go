@@ -121,7 +121,7 @@ func TestLaterColumnsKeepTheirMeaning(t *testing.T) {
 	for line, want := range map[string]entry{
 		"1 1798555849610 1798555861229 0 1798555861229 1798555859625 3396": {since: since, last: last, sure: last, used: then, watched: 3396},
 		"1 1798555849610 1798555861229 1798555889595 1798555859625 0 0 1798555859625 2003": {
-			since: since, last: last, ends: 1798555889595, sure: last, renewed: then, period: 2003, // an idle time may have given sure
+			since: since, last: last, ends: 1798555889595, sure: then, renewed: then, period: 2003,
 		},
 		"1 1798555849610 1798555861229 0 1798555859625 0 0 0 0 0 0 0 0 0 1":       {since: since, last: last, sure: then},
 		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":     {since: since, last: last, sure: last, young: 1798555849214},

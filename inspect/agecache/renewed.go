@@ -54,7 +54,7 @@ func (c *Cache) firstSeen(before, s entry, l *inspect.Lock) int64 {
 // lastsThroughRenewals reports whether a later expiry of this token is more likely a renewal than an acquisition.
 func lastsThroughRenewals(s entry, l *inspect.Lock) bool {
 	isLasting := !l.LastRenewal.IsZero() || s.last-s.since >= longHold.Milliseconds()
-	return isLasting && !l.Expiry.Never && !mayRepeat(l)
+	return isLasting && !l.Expiry.Never && !l.ValueRepeats()
 }
 
 // keptUntil is until when a hold that may be renewed stays in the file, or 0.

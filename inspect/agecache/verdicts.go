@@ -176,7 +176,7 @@ func (v Verdict) Found() inspect.Status {
 // isSameHold needs both a value that does not repeat and an unchanged expiry. Workers that write 1 may share a fixed
 // deadline, and a process may use one UUID for all its jobs. One read cannot tell a renewal from the next of those.
 func (v Verdict) isSameHold(l *inspect.Lock) bool {
-	if mayRepeat(l) || v.Expires.IsZero() || l.Expiry.Never {
+	if l.ValueRepeats() || v.Expires.IsZero() || l.Expiry.Never {
 		return false
 	}
 	return l.Expiry.At.Sub(v.Expires).Abs() <= evidence.SlowReplySlack
