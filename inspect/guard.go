@@ -18,7 +18,7 @@ type (
 const MaxGuarded = poll.MaxGuarded
 
 // MaxGuardConnections bounds the connections that the guards of one release keep open to each server.
-const MaxGuardConnections = poll.MaxGuardConnections
+const MaxGuardConnections = judge.MaxGuardConnections
 
 // AsPoll returns a context for a Get that is repeated during a prompt, see [poll.AsPoll].
 func AsPoll(ctx context.Context) context.Context { return poll.AsPoll(ctx) }

@@ -84,7 +84,7 @@ func TestAGuardOfAListCountsTheFreeConnectionsOfTheFullestNode(t *testing.T) {
 		ctx, end := context.WithCancel(t.Context())
 		defer end()
 		free := i.Guard(ctx, keys...).FreeConnections
-		return free.Known == isReported && (free.Value > 0) == isReported && free.Value < maxClients-MaxGuarded
+		return free.Known == isReported && (free.Value > 0) == isReported && free.Value < maxClients
 	})
 }
 

@@ -12,23 +12,36 @@ import (
 
 // Neither value nor expiry can tell two holds of SETNX key 1 apart. A server that watches the key can.
 
+// MaxGuardConnections bounds the connections that all guards together keep open to each server.
+const MaxGuardConnections = 128
+
 // Guard says which keys the servers watch for writes. Inspector.Guard creates it. It is immutable.
 type Guard struct {
 	States map[NodeKey]WatchState
 	// Requested has the keys that were to be watched. One may lack a state on a node that was found only later.
 	Requested map[string]bool
-	// FreeConnections is how many more clients the fullest server could accept after the guard had begun. It is read
-	// only if keys share connections, or there are none.
+	// FreeConnections is how many more clients the fullest server could accept before the guard began. It is not read
+	// for a single key that is the only one to be watched.
 	FreeConnections evidence.Maybe[int]
 	// MaxConnections is how many all guards together can open to a server, as through a tunnel, or 0 for any number.
 	MaxConnections int
-	// Sharing is nil unless keys were grouped by hash slot. It then has the number of keys on each one's connection.
+	// Sharing has the number of keys on each one's connection. It is nil if each key was to have its own.
 	Sharing map[string]int
 
 	first  *Guard // the one that this guard is derived from, or nil
 	round  int
 	isList bool
 	joined []*Guard // see [JoinGuards]
+}
+
+// ConnectionLimit is how many connections all guards may keep to each server, of which some were open when this one
+// counted them. The application keeps half of the free ones, since a watch or a prompt can last for hours.
+func (g *Guard) ConnectionLimit(open int) int {
+	limit := min(MaxGuardConnections, cmp.Or(g.MaxConnections, MaxGuardConnections))
+	if g.FreeConnections.Known {
+		return min(limit, (g.FreeConnections.Value+open)/2)
+	}
+	return limit
 }
 
 // Round returns the guard that Inspector.Guard has created, and how often a list that it had stopped was
@@ -82,7 +95,7 @@ const (
 	WatchFailed                     // for a reason that may pass, such as a timeout
 	WatchRejected                   // by the server, a proxy or the ACL
 	Watching
-	WatchNoConnection // a connection may watch only one hash slot, and the keys have too many
+	WatchNoConnection // [Guard.ConnectionLimit] leaves none for the key
 )
 
 // nodesIn returns the nodes that store a plan's token, and whose watch of its key is in a state.

@@ -13,6 +13,7 @@
 // Package policy says which kinds of key may be deleted at all.
 //
 // runningowner.go keeps the new holds of a restarted holder out of a release, and ownertrace.go finds
-// that holder in a trace. watchguards.go separates busy keys from their neighbours, and omissions.go
-// ranks the locks that a list leaves out. shortfall.go says what those lack that look old enough.
+// that holder in a trace. watchguards.go separates busy keys from their neighbours, youth.go says which look
+// young, and omissions.go ranks the locks that a list leaves out.
+// shortfall.go says what those lack that look old enough.
 package release

@@ -16,7 +16,7 @@ const (
 	TTLUnknown
 	NotOverdue
 	OtherToken   // the age that is known is that of another holder
-	Young        // its age is known, and below the limit
+	Young        // its age at the first read is known, and below the limit
 	Recent       // no condition is about its age, but it is as young as a running hold
 	AgeUnproven  // it may be old enough, which a [Watch] can prove
 	ExpiresFirst // it may be old enough, but expires before a Watch would end

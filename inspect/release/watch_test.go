@@ -25,6 +25,10 @@ func TestHowLongALockIsWatched(t *testing.T) {
 	lock := func(token string, expires time.Time, idle time.Duration) *inspect.Lock {
 		return stored{"a", token, expires, idle}.read(start)
 	}
+	expiresInAMinute := func(l *inspect.Lock) {
+		l.Expiry.At = start.Add(time.Minute)
+		l.Owners[0].Expiry = l.Expiry
+	}
 	var noTTL time.Time
 	noExpiry := Conditions{NoExpiry: true, List: true}
 	alone := Conditions{HeldFor: time.Minute}
@@ -45,8 +49,10 @@ func TestHowLongALockIsWatched(t *testing.T) {
 		"unproven, with a TTL":        {byAge, lock(unique, inAnHour, 45*time.Second), false, AgeUnproven, time.Minute, false},
 		"too short a TTL":             {byAge, lock(unique, start.Add(time.Second), 0), false, Expiring, 0, false},
 		"old, but expires soon":       {byAge, with(lock(unique, start.Add(time.Second), 0), seenForAnHour), false, Expiring, 0, false},
-		"old, and may be renewed":     {byAge, grantedAnHourAgo(unique), false, Selected, maxRenewalWait, false},
-		"old, and named alone":        {alone, grantedAnHourAgo(unique), false, Selected, maxRenewalWait, false},
+		"old, and may be renewed":     {byAge, with(grantedAnHourAgo(unique), expiresInAMinute), false, Selected, maxRenewalWait, false},
+		"old, and named alone":        {alone, with(grantedAnHourAgo(unique), expiresInAMinute), false, Selected, maxRenewalWait, false},
+		"old, and renewed rarely":     {byAge, grantedAnHourAgo(unique), false, AgeUnproven, time.Minute, false},
+		"the same, and named alone":   {alone, grantedAnHourAgo(unique), false, AgeUnproven, time.Minute, false},
 		"named, and long seen":        {alone, lock(unique, inAnHour, time.Minute), false, Selected, 0, false},
 		"named with its token":        {byToken, grantedAnHourAgo(unique), false, Selected, 0, false},
 		"constant with an expiry":     {byAge, lock(constant, inAnHour, time.Hour), false, AgeUnproven, time.Minute, true},
@@ -257,7 +263,7 @@ func TestAWatchReadsALockWhoseOtherNodesAreDown(t *testing.T) {
 
 func TestAGuardFindsAUniqueTokenThatIsReused(t *testing.T) {
 	const inBatch = inspect.ChangeInBatch
-	w, end := Watch{Conditions: byAge}, start.Add(time.Minute)
+	w := Watch{Conditions: byAge}
 	for _, key := range []string{"dead", "handed over", "reused"} {
 		w.Add(stored{key: key, token: unique}.read(start), nil, start, false, true)
 	}
@@ -270,7 +276,7 @@ func TestAGuardFindsAUniqueTokenThatIsReused(t *testing.T) {
 	w.Read([]*inspect.Lock{stored{key: "handed over", token: otherUnique}.read(at)}, at)
 	w.Written(first, map[string]inspect.Change{"dead": inBatch, "handed over": inBatch, "reused": inBatch}, at)
 	second := guard(at)
-	if !w.End().Equal(end) || len(second.Requested) != 2 {
+	if !w.End().Equal(at.Add(time.Minute)) || len(second.Requested) != 2 {
 		t.Fatalf("after a write that a read explains, %v are watched until %v", second.Requested, w.End())
 	}
 	w.Written(second, map[string]inspect.Change{"dead": inBatch, "reused": inBatch}, at)

@@ -2,22 +2,19 @@ package release
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/judge"
 )
 
 // The keys of a [Watch] share connections, and a server does not say which of them was written. So the
 // keys of a written batch start again in smaller batches, until each running hold has a connection of
 // its own. Each restart costs up to the whole age, so the holds that look young have their own from the start.
+// The inspector limits the connections, and the holds for which it has none are left out.
 
 const (
-	// maxConnections bounds those that the guards of a watch keep open to each server.
-	maxConnections = inspect.MaxGuardConnections
-	// safetyConnections may be open on any server for holds that would else be released without a guard.
-	safetyConnections = 3 * inspect.MaxGuarded
 	// maxRestarts is enough to halve the largest batch down to one key.
 	maxRestarts = 12
 	// maxAlone bounds the holds that get a connection of their own from the start.
@@ -30,8 +27,8 @@ type guardNeed uint8
 const (
 	// guardUnneeded means that the reads alone decide.
 	guardUnneeded guardNeed = iota
-	// guardWanted is for a unique token without a TTL, whose reuse a guard can show. The hold may be selected
-	// without one, unless its last guard has seen a write that nothing explains.
+	// guardWanted is for a unique token without a TTL, whose reuse a guard can show. It is like guardRequired, unless
+	// the server offers no guard at all.
 	guardWanted
 	// guardRequired is for a value that the next holder may write too. The hold is selected only in guardActive,
 	// and its age counts from the start of that guard.
@@ -42,7 +39,7 @@ const (
 //
 //	guardAwaited -> guardActive    Watch.GuardBegan
 //	guardActive  -> guardAwaited   Watch.Written, at most maxRestarts times
-//	either       -> guardAbsent    a wanted guard is given up
+//	guardAwaited -> guardAbsent    the server rejects the first wanted guard
 //
 // A hold can be left out in any state. That is final, and it gets no further guard.
 type guardState uint8
@@ -53,7 +50,7 @@ const (
 	// guardAwaited means that writes to the key go unseen. Unless the hold is left out, the watch is not done.
 	guardAwaited
 	// guardActive means that a guard watches the key on each server that the release is sent to, and has reported
-	// nothing. Its share of a connection counts towards the limit, even if the hold is left out.
+	// nothing.
 	guardActive
 )
 
@@ -64,12 +61,9 @@ type guarding struct {
 	// batch is how many keys shared a connection of its last guard, and maxBatch how many may in the
 	// next; 0 for any number.
 	batch, maxBatch int
-	sharing         int // how many keys share its own connection, fewer than batch for the last
 	restarts        int
 	// isAlone says that its first guard is to give it a connection of its own.
 	isAlone bool
-	// ifUnguarded is its reason if it gets no further guard.
-	ifUnguarded Reason
 }
 
 func (g *guarding) state() guardState {
@@ -84,16 +78,32 @@ func (g *guarding) state() guardState {
 
 func (h *watched) awaitsGuard() bool { return h.state() == guardAwaited }
 
-// KeysToGuard are the keys for the next guard. Unique tokens get their own, since their release may not use it and
-// would look like a write to the other keys. The list is nil if no guard is needed, and empty for a guard that only
+// guardGroup is the holds that may share a guard. Unique tokens get their own, since their release may not use it and
+// would look like a write to the other keys.
+type guardGroup struct {
+	yields bool // see [Watch.yields]
+	need   guardNeed
+}
+
+// guardOrder is the order in which the groups get their connections.
+var guardOrder = []guardGroup{{false, guardRequired}, {false, guardWanted}, {true, guardRequired}, {true, guardWanted}}
+
+// awaiting returns the keys of a group that await a guard.
+func (w *Watch) awaiting(group guardGroup) []string {
+	return w.keysOf(func(h *watched) bool { return h.awaitsGuard() && guardGroup{w.yields(h), h.need} == group })
+}
+
+// KeysToGuard are the keys for the next guard. The list is nil if no guard is needed, and empty for a guard that only
 // counts the connections.
 func (w *Watch) KeysToGuard() []string {
 	if w.needsCount() {
 		return []string{}
 	}
-	keys := w.keysOf(func(h *watched) bool { return h.need == guardRequired && h.awaitsGuard() })
-	if keys == nil {
-		keys = w.keysOf((*watched).awaitsGuard)
+	var keys []string
+	for _, group := range guardOrder {
+		if keys == nil {
+			keys = w.awaiting(group)
+		}
 	}
 	alone := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !w.holds[key].isAlone })
 	if len(alone) > 0 {
@@ -117,34 +127,32 @@ func (w *Watch) needsCount() bool {
 	return !w.hasCounted && len(w.keysOf((*watched).awaitsGuard)) > inspect.MaxGuarded && w.youngKeys() != nil
 }
 
-// youngKeys are those of the holds that await a guard and may well be running. An estimate may decide that, since
-// it only assigns connections.
+// youngKeys are those of the holds that await a guard and may well be running.
 func (w *Watch) youngKeys() []string {
-	return w.keysOf(func(h *watched) bool {
-		looksOld := !h.estimated.IsZero() && h.since.Sub(h.estimated) >= w.Conditions.HeldFor
-		return h.awaitsGuard() && !looksOld
-	})
+	return w.keysOf(func(h *watched) bool { return h.awaitsGuard() && h.youth != LooksOld })
 }
 
-// separateYoung takes the guard that has counted the connections, which may be nil. The latest expiry comes first,
-// since that hold is probably the newest.
+// separateYoung takes the guard that has counted the connections, which may be nil. The holds that are probably the
+// newest come first.
 func (w *Watch) separateYoung(count *inspect.Guard) {
 	if count == nil {
 		return
 	}
-	w.available = count.FreeConnections
-	room := min(w.connectionLimit(), cmp.Or(count.MaxConnections, maxConnections))
-	for _, need := range []guardNeed{guardRequired, guardWanted} { // each has its own batches
-		room -= min(inspect.MaxGuarded, len(w.keysOf(func(h *watched) bool { return h.need == need })))
+	room := count.ConnectionLimit(0)
+	for _, group := range guardOrder { // each has its own batches
+		room -= min(inspect.MaxGuarded, len(w.awaiting(group)))
 	}
 
 	young := w.youngKeys()
 	slices.SortStableFunc(young, func(a, b string) int {
-		return w.holds[b].first.Expiry.At.Compare(w.holds[a].first.Expiry.At)
+		one, other := w.holds[a], w.holds[b]
+		return cmp.Or(
+			other.first.Expiry.At.Compare(one.first.Expiry.At),
+			cmp.Or(other.estimated, w.began).Compare(cmp.Or(one.estimated, w.began)),
+		)
 	})
 	for _, key := range young[:min(len(young), maxAlone, max(0, room))] {
 		w.holds[key].isAlone = true
-		w.separated++
 	}
 }
 
@@ -154,60 +162,60 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 	if w.needsCount() {
 		w.separateYoung(g)
 	}
-	w.skipSleeps(at)    // only now, since it changes which holds look young
-	w.hasCounted = true // the holds have their connections now
-	if len(keys) == 0 {
-		return
-	}
+	w.hasCounted = true
+	w.skipSleeps(at)
 
-	batch := (len(keys) + inspect.MaxGuarded - 1) / inspect.MaxGuarded
-	for n, key := range keys {
+	for _, key := range keys {
 		h := w.holds[key]
-		h.guard = g
-		h.batch = batch
-		h.sharing = min(batch, len(keys)-n/batch*batch)
+		h.since = at // the time without a guard proves nothing
 		h.isAlone = false
+		h.batch = (len(keys) + inspect.MaxGuarded - 1) / inspect.MaxGuarded
 		if g != nil && g.Sharing[key] > 0 {
 			h.batch = g.Sharing[key]
-			h.sharing = h.batch
-		}
-		if h.need == guardRequired || h.restarts == 0 { // a long search or a prompt may have followed the first read
-			h.since = at
 		}
 
-		plan, _ := h.plan(w.Conditions) // it was made before
-		plan = plan.Guarded(g)
-		isUnwatched := func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }
-		switch {
-		case g != nil && !slices.ContainsFunc(plan.Steps, isUnwatched):
-		case h.need == guardWanted:
-			h.stopGuarding(h.ifUnguarded)
-		case g.LacksConnection(plan):
-			h.stopGuarding(NoConnection)
-		case g.FailedOn(plan) != nil:
-			h.stopGuarding(GuardLost)
+		switch why := h.whyUnguarded(w.Conditions, g); {
+		case why == Selected:
+			h.guard = g
+		case why == Unguarded && h.restarts > 0: // a proxy whose server is down seems to reject the guard
+			h.reason = GuardLost
+		case why == Unguarded && h.need == guardWanted:
+			h.need = guardUnneeded
 		default:
-			h.stopGuarding(Unguarded)
+			h.reason = why
+		}
+	}
+}
+
+// whyUnguarded is [Selected] if a guard, which may be nil, would show the next acquisition of a hold's lock.
+func (h *watched) whyUnguarded(c Conditions, g *inspect.Guard) Reason {
+	if g == nil {
+		return Unguarded
+	}
+	plan, _ := h.plan(c) // it was made before
+	nodes := make(map[judge.WatchState]int)
+	for _, s := range plan.Steps {
+		if s.Send {
+			nodes[g.States[judge.NodeKey{Node: s.Node, Key: s.Key}]]++
 		}
 	}
 
-	if g != nil && g.FreeConnections.Known {
-		w.available = inspect.Known(g.FreeConnections.Value + w.connections())
+	// A new holder has to write to one node of any quorum. Only the release of a unique token can do with those.
+	hasQuorum := h.need == guardWanted && nodes[judge.Watching] >= max(1, h.first.Votes.Need)
+	switch {
+	case hasQuorum:
+		return Selected
+	case nodes[judge.WatchNoConnection] > 0:
+		return NoConnection
+	case nodes[judge.WatchFailed]+nodes[judge.WatchOmitted] > 0:
+		return GuardLost
+	case nodes[judge.WatchRejected] > 0:
+		return Unguarded
 	}
-	w.limitConnections()
+	return Selected
 }
 
-// stopGuarding leaves a hold out. If why is Selected, it goes on without a wanted guard, and still awaits a required one.
-func (h *watched) stopGuarding(why Reason) {
-	h.reason = why
-	h.guard = nil
-	if h.need == guardWanted {
-		h.need = guardUnneeded
-	}
-}
-
-// Written takes what one of those guards has seen until now. Unique tokens keep their age if a
-// connection was lost, or if the last read has found a change, which explains the write.
+// Written takes what one of those guards has seen until now. The holds that it can no longer vouch for start again.
 func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now time.Time) {
 	w.skipSleeps(now)
 	again := make(map[*watched]inspect.Change)
@@ -219,9 +227,6 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 			continue
 		}
 		h.guard = nil
-		if change == inspect.ChangeUnknown {
-			w.abandoned += 1 / float64(h.sharing)
-		}
 		switch {
 		case h.reason != Selected:
 			isExplained = true
@@ -232,67 +237,25 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 		}
 	}
 
-	hasSpareConnections := w.connections() < maxConnections/2+w.separated
 	for h, change := range again {
-		switch isLost := change == inspect.ChangeUnknown; {
-		case h.need == guardWanted && (isLost || isExplained):
-			h.ifUnguarded = Selected
-			if !hasSpareConnections {
-				h.need = guardUnneeded
-			}
-		case isLost:
-			h.ifUnguarded = GuardLost
-		default:
-			h.ifUnguarded = ChangedInBatch
+		if change == inspect.ChangeUnknown {
+			w.restart(h, GuardLost, now)
+			continue
+		}
+		// If a read has found a changed token, smaller batches would cost connections and probably find no other.
+		if h.need == guardRequired || !isExplained {
 			h.maxBatch = (h.batch + 1) / 2
 		}
-		w.restart(h, now)
-	}
-	if len(again) > 0 {
-		w.limitConnections()
+		w.restart(h, ChangedInBatch, now)
 	}
 }
 
-func (w *Watch) restart(h *watched, now time.Time) {
-	h.restarts++
-	switch {
-	case h.restarts > maxRestarts || !now.Before(w.lastRestart.Add(w.sleptBetween(w.began, now))):
-		h.stopGuarding(h.ifUnguarded)
-	case h.ifUnguarded == Selected:
-	default:
-		h.since = now
-	}
-}
-
-// connections is about how many are open to each server. The inspector closes those that have seen a write.
-func (w *Watch) connections() int {
-	open := w.abandoned
-	for _, h := range w.holds {
-		if h.state() == guardActive {
-			open += 1 / float64(h.sharing)
-		}
-	}
-	return int(math.Round(open))
-}
-
-// connectionLimit leaves half of a server's free connections to the application, since a watch can last for hours.
-func (w *Watch) connectionLimit() int {
-	if !w.available.Known {
-		return maxConnections
-	}
-	return min(maxConnections, max(inspect.MaxGuarded, w.available.Value/2))
-}
-
-// limitConnections gives up the holds that wait to start again, if the next guard would take too many connections.
-func (w *Watch) limitConnections() {
-	needed := w.connections() + min(len(w.KeysToGuard()), inspect.MaxGuarded)
-	if needed <= w.connectionLimit() {
+// restart makes a hold await another guard, or else leaves it out for a reason.
+func (w *Watch) restart(h *watched, why Reason, now time.Time) {
+	if !w.mayRestart(h, now) {
+		h.reason = why
 		return
 	}
-	for _, key := range w.keysOf((*watched).awaitsGuard) {
-		h := w.holds[key]
-		if h.ifUnguarded != Selected || needed > safetyConnections {
-			h.stopGuarding(h.ifUnguarded)
-		}
-	}
+	h.restarts++
+	h.since = now
 }

@@ -11,6 +11,27 @@ import (
 	"dlock/inspect/judge"
 )
 
+// limitedGuard divides keys as the inspector does, if so many connections are free and open.
+func limitedGuard(keys []string, free inspect.Maybe[int], open int) (g *inspect.Guard, batches [][]string) {
+	count := inspect.Guard{FreeConnections: free}
+	room := min(inspect.MaxGuarded, count.ConnectionLimit(open)-open)
+	if room <= 0 {
+		return guardOf(judge.WatchNoConnection, keys...), nil
+	}
+	g = guardOf(judge.Watching, keys...)
+	g.FreeConnections = free
+	batches = slices.Collect(slices.Chunk(keys, max(1, (len(keys)+room-1)/room)))
+	if len(keys) > room {
+		g.Sharing = make(map[string]int)
+		for _, batch := range batches {
+			for _, key := range batch {
+				g.Sharing[key] = len(batch)
+			}
+		}
+	}
+	return g, batches
+}
+
 // watchAmongBusy watches constant values, of which the busy ones are written every so many seconds. It returns
 // the finished watch, and the most connections that were open. free is how many the server has left, or 0 if it does not tell.
 func watchAmongBusy(keys []string, busy map[string]int, free int) (w *Watch, peak int) {
@@ -40,7 +61,7 @@ func watchAmongBusy(keys []string, busy map[string]int, free int) (w *Watch, pea
 			}
 			for _, key := range c.keys {
 				changes[c.guard][key] = inspect.ChangeInBatch
-				if len(c.guard.Requested) <= inspect.MaxGuarded {
+				if c.guard.Sharing == nil {
 					changes[c.guard][key] = inspect.ChangeWritten
 				}
 			}
@@ -50,11 +71,10 @@ func watchAmongBusy(keys []string, busy map[string]int, free int) (w *Watch, pea
 			w.Written(g, changes[g], now)
 		}
 		for next := w.KeysToGuard(); next != nil; next = w.KeysToGuard() {
-			g := guardOf(judge.Watching, next...)
-			for batch := range slices.Chunk(next, max(1, (len(next)+inspect.MaxGuarded-1)/inspect.MaxGuarded)) {
+			g, batches := limitedGuard(next, inspect.Maybe[int]{Value: free - len(open), Known: free > 0}, len(open))
+			for _, batch := range batches {
 				open = append(open, connection{g, batch})
 			}
-			g.FreeConnections = inspect.Maybe[int]{Value: free - len(open), Known: free > 0}
 			guards, peak = append(guards, g), max(peak, len(open))
 			w.GuardBegan(g, now)
 		}
@@ -64,8 +84,8 @@ func watchAmongBusy(keys []string, busy map[string]int, free int) (w *Watch, pea
 
 func TestBusyLocksDoNotKeepTheirNeighbours(t *testing.T) {
 	for _, c := range []struct{ locks, busy, passes, free, limit int }{
-		{220, 20, 2, 0, maxConnections}, {40, 30, 1, 0, maxConnections}, {400, 80, 4, 10_000, maxConnections},
-		{220, 20, 6, 80, 40}, {220, 20, 12, 20, inspect.MaxGuarded},
+		{220, 20, 2, 0, inspect.MaxGuardConnections}, {40, 30, 1, 0, inspect.MaxGuardConnections}, {400, 80, 4, 10_000, inspect.MaxGuardConnections},
+		{220, 20, 6, 80, 40}, {220, 20, 12, 32, inspect.MaxGuarded}, {30, 3, 4, 12, 6},
 	} {
 		for seed := range uint64(3) {
 			r, busy := rand.New(rand.NewPCG(seed, 1)), make(map[string]int)
@@ -92,12 +112,9 @@ func TestBusyLocksDoNotKeepTheirNeighbours(t *testing.T) {
 	}
 }
 
-func TestALostConnectionCostsOnlyAConstantValueItsAge(t *testing.T) {
+func TestALostConnectionCostsAHoldItsAge(t *testing.T) {
 	lost, at := map[string]inspect.Change{"a": inspect.ChangeUnknown}, start.Add(30*time.Second)
-	for token, want := range map[string]struct {
-		since  time.Time
-		reason Reason // if no connection lasts
-	}{unique: {start, Selected}, constant: {at, GuardLost}} {
+	for _, token := range []string{unique, constant} {
 		w, l := Watch{Conditions: byAge}, stored{key: "a", token: token}.read(start)
 		w.Add(l, nil, start, false, true)
 		g := guardOf(judge.Watching, "a")
@@ -106,15 +123,66 @@ func TestALostConnectionCostsOnlyAConstantValueItsAge(t *testing.T) {
 		for n := 1; w.KeysToGuard() != nil; n++ {
 			g = guardOf(judge.Watching, "a")
 			w.GuardBegan(g, at)
-			if !w.End().Equal(want.since.Add(time.Minute)) || n > maxRestarts {
+			if !w.End().Equal(at.Add(time.Minute)) || n > maxRestarts {
 				t.Fatalf("%s: guard %d is watched until %v", token, n, w.End())
 			}
 			w.Written(g, lost, at)
 		}
 		w.Read([]*inspect.Lock{l}, at.Add(time.Minute))
-		got := reasonOf(&w, "a")
-		if got != want.reason || got.WatchCanSettle() != (token == constant) {
-			t.Errorf("%s: reason %d", token, got)
+		if reasonOf(&w, "a") != GuardLost {
+			t.Errorf("%s: reason %d", token, reasonOf(&w, "a"))
+		}
+	}
+}
+
+func TestAUniqueTokenGoesWithoutAGuardOnlyIfTheServerHasNone(t *testing.T) {
+	for name, c := range map[string]struct {
+		guards []judge.WatchState // each is lost, except the last
+		want   Reason
+	}{
+		"WATCH is denied":          {[]judge.WatchState{judge.WatchRejected}, Selected},
+		"the first fails":          {[]judge.WatchState{judge.WatchFailed}, GuardLost},
+		"the server is full":       {[]judge.WatchState{judge.WatchNoConnection}, NoConnection},
+		"a restart":                {[]judge.WatchState{judge.Watching, judge.WatchFailed}, GuardLost},
+		"a restart behind a proxy": {[]judge.WatchState{judge.Watching, judge.WatchRejected}, GuardLost},
+		"a new connection":         {[]judge.WatchState{judge.Watching, judge.Watching}, Selected},
+	} {
+		w, l := Watch{Conditions: byAge}, stored{key: "a", token: unique}.read(start)
+		w.Add(l, nil, start, false, true)
+		var g *inspect.Guard
+		for _, state := range c.guards {
+			if g != nil {
+				w.Written(g, map[string]inspect.Change{"a": inspect.ChangeUnknown}, start)
+			}
+			g = guardOf(state, "a")
+			w.GuardBegan(g, start)
+		}
+		w.Read([]*inspect.Lock{l}, start.Add(time.Minute))
+		if reasonOf(&w, "a") != c.want {
+			t.Errorf("%s: reason %d", name, reasonOf(&w, "a"))
+		}
+	}
+}
+
+func TestAQuorumOfGuardsIsEnoughForAUniqueToken(t *testing.T) {
+	for watching, want := range map[int]Reason{1: GuardLost, 2: Selected} {
+		l := stored{key: "a", token: unique}.read(start)
+		l.Votes = inspect.Votes{Need: 2, Of: 3}
+		g := guardOf(judge.Watching, "a")
+		for n, node := range []string{"n2", "n3"} {
+			other := l.Copies[0]
+			other.Node = node
+			l.Copies = append(l.Copies, other)
+			if n+1 < watching {
+				g.States[judge.NodeKey{Node: node, Key: "a"}] = judge.Watching
+			}
+		}
+		w := Watch{Conditions: byAge}
+		w.Add(l, nil, start, false, true)
+		w.GuardBegan(g, start)
+		w.Read([]*inspect.Lock{l}, start.Add(time.Minute))
+		if reasonOf(&w, "a") != want {
+			t.Errorf("%d nodes watch: reason %d", watching, reasonOf(&w, "a"))
 		}
 	}
 }
@@ -177,21 +245,6 @@ func TestConstantValuesAreGuardedApartFromUniqueTokens(t *testing.T) {
 			t.Fatalf("%q instead of %s", w.KeysToGuard(), want)
 		}
 		w.GuardBegan(guardOf(judge.Watching, want), start)
-	}
-}
-
-func TestUniqueTokensGetTheirGuardOnAFullServer(t *testing.T) {
-	w := Watch{Conditions: byAge}
-	for n := range inspect.MaxGuarded {
-		w.Add(stored{key: fmt.Sprint(n), token: constant}.read(start), nil, start, false, true)
-	}
-	w.Add(stored{key: "a", token: unique}.read(start), nil, start, false, true)
-	w.GuardBegan(&inspect.Guard{FreeConnections: inspect.Known(18)}, start)
-	g := guardOf(judge.Watching, w.KeysToGuard()...)
-	g.FreeConnections = inspect.Known(2)
-	w.GuardBegan(g, start)
-	if !slices.Equal(w.KeysToGuard(), []string{"a"}) {
-		t.Errorf("the next guard is for %q", w.KeysToGuard())
 	}
 }
 

@@ -45,6 +45,7 @@
 //
 //   - execute.go sends a plan, and throttle.go bounds the load of concurrent plans.
 //   - guard.go has the servers watch keys before a prompt, and listguard.go does so for a long list.
+//     guardlimit.go bounds their connections.
 //   - openwatches.go retries such a watch, and distinguishes a failure from a server that cannot watch keys.
 //   - hung.go keeps the reads of a release from waiting again for a node that has timed out.
 package poll

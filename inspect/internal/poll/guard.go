@@ -12,13 +12,9 @@ import (
 	"dlock/inspect/store"
 )
 
-const (
-	// MaxGuarded is how many connections one guard opens to each server, unless its keys must be grouped by hash slot.
-	// Up to so many keys have one each.
-	MaxGuarded = 16
-	// MaxGuardConnections bounds those of all guards together.
-	MaxGuardConnections = 8 * MaxGuarded
-)
+// MaxGuarded is how many connections one guard opens to each server at most, unless its keys must be grouped by hash
+// slot. Up to so many keys have one each, if the server has room.
+const MaxGuarded = 16
 
 // keyWatch is a key that the server at addr watches.
 type keyWatch struct {
@@ -46,7 +42,7 @@ type guards struct {
 //
 // More keys than it has connections are watched in batches, which should be released in the order of keys.
 // A write to one of them then stops the whole list, as after [judge.Guard.ForList]; see [judge.Plan.Overruling].
-// A guard without keys only counts the free connections.
+// It first counts the free connections, and keeps to [judge.Guard.ConnectionLimit]. Without keys it does only that.
 func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	if _, can := i.deployment.Layout().Servers[0].(store.KeyWatcher); !can {
 		return nil
@@ -63,12 +59,14 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	var watches guardWatches
 	limit, inBatches := watchLimit(layout)
 	g.MaxConnections = limit
-	connections := min(MaxGuarded, cmp.Or(limit, MaxGuarded))
+	room := i.connectionsLeft(ctx, layout, len(keys), g)
+	connections := min(MaxGuarded, room)
 	switch {
 	case len(keys) == 0:
-		g.FreeConnections = freeConnections(ctx, layout.Servers)
+	case room == 0:
+		enterNoConnection(layout, keys, g)
 	case inBatches && len(keys) > connections:
-		watches.list = i.watchList(ctx, layout, keys, connections, g)
+		watches.list = i.watchList(ctx, layout, keys, room, g)
 	default:
 		watches.keys = i.watchEach(ctx, layout, keys[:min(len(keys), connections)], g)
 		if len(keys) > 1 {

@@ -69,27 +69,19 @@ func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
 	return l
 }
 
-// watchList opens so many connections to each server, or more for a server that needs one for each hash slot. It
-// enters the keys' states in g.
-func (i *Inspector) watchList(
-	ctx context.Context, layout *store.Layout, keys []string, connections int, g *judge.Guard,
-) *watchedList {
+// watchList opens up to [MaxGuarded] connections to each server, or more for a server that needs one for each hash
+// slot, but never more than there is room for. It enters the keys' states in g.
+func (i *Inspector) watchList(ctx context.Context, layout *store.Layout, keys []string, room int, g *judge.Guard) *watchedList {
+	connections := min(MaxGuarded, room)
 	size := (len(keys) + connections - 1) / connections
 	l, oneSlot := i.watchBatches(ctx, layout, slices.Collect(slices.Chunk(keys, size)), g)
-	if oneSlot != nil {
-		for _, b := range l.batchOf {
-			b.close()
-		}
-		l = i.watchBySlot(ctx, layout, batchesBySlot(keys, size, oneSlot.SlotOf), g)
+	if oneSlot == nil {
+		return l
 	}
-
-	// Any other server may be down.
-	watching := slices.DeleteFunc(slices.Clone(layout.Servers), func(server store.Server) bool {
-		_, isWatching := l.addrs[server.Describe().Name]
-		return !isWatching
-	})
-	g.FreeConnections = freeConnections(ctx, watching)
-	return l
+	for _, b := range l.batchOf {
+		b.close()
+	}
+	return i.watchBySlot(ctx, layout, batchesBySlot(keys, size, oneSlot.SlotOf), room, g)
 }
 
 // watchBatches opens a connection for each batch and server. oneSlot is a rejection of a batch's hash slots, or nil.
@@ -98,10 +90,12 @@ func (i *Inspector) watchBatches(
 ) (l *watchedList, oneSlot *store.OneSlotError) {
 	l = &watchedList{batchOf: make(map[string]*watchedBatch, len(g.Requested)), addrs: make(map[string]string)}
 	requests := make([][]*watchRequest, len(layout.Servers))
+	g.Sharing = make(map[string]int, len(g.Requested))
 	for _, some := range batches {
 		b := &watchedBatch{watches: make(map[string]store.ListWatch)}
 		for _, key := range some {
 			l.batchOf[key] = b
+			g.Sharing[key] = len(some)
 		}
 		for n, server := range layout.Servers {
 			own := slices.DeleteFunc(slices.Clone(some), func(key string) bool { return !stores(layout, n, key) })
@@ -225,11 +219,16 @@ func (l *watchedList) changes(ctx context.Context, g *judge.Guard) map[string]ju
 	l.check(ctx, beforeFirstRound, l.pendingOf(g))
 	changes := make(map[string]judge.Change)
 	for key, b := range l.batchOf {
+		lost := 0
 		for node := range b.watches {
 			_, watched := l.addrs[node]
 			if !watched {
 				changes[key] = judge.ChangeUnknown
+				lost++
 			}
+		}
+		if lost == len(b.watches) { // its connections would still count towards the limit
+			b.close()
 		}
 		if b.written {
 			changes[key] = b.change()

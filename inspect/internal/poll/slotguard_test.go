@@ -42,7 +42,7 @@ func TestAGuardGroupsKeysBySlotWithinTheLimitOnConnections(t *testing.T) {
 	}{
 		"a slot for each key": {keys: 40, slots: 40, watched: 40, change: judge.ChangeWritten},
 		"few slots":           {keys: 400, slots: 20, watched: 400, change: judge.ChangeInBatch},
-		"too many slots":      {keys: 200, slots: 200, watched: MaxGuardConnections, change: judge.ChangeWritten},
+		"too many slots":      {keys: 200, slots: 200, watched: judge.MaxGuardConnections, change: judge.ChangeWritten},
 		"a busy server":       {keys: 200, slots: 200, free: evidence.Known(60), watched: 30, change: judge.ChangeWritten},
 	} {
 		server := oneSlotServer{&watchingServer{name: "n1", writes: map[string]int{}}, c.slots, c.free}
@@ -77,7 +77,7 @@ func TestGuardsBySlotShareTheLimitOnConnections(t *testing.T) {
 	}
 	first := in.Guard(t.Context(), keys[:100]...)
 	second := in.Guard(t.Context(), keys[100:]...)
-	if len(first.Sharing) != 100 || len(second.Sharing) != MaxGuardConnections-100 {
+	if len(first.Sharing) != 100 || len(second.Sharing) != judge.MaxGuardConnections-100 {
 		t.Errorf("they watch %d and %d keys", len(first.Sharing), len(second.Sharing))
 	}
 }

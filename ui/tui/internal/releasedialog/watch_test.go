@@ -231,7 +231,7 @@ func TestWhatAReleaseByAgeLeavesOut(t *testing.T) {
 		"it may be data":      func(l *inspect.Lock) { l.Flags = []inspect.Flag{inspect.Perhaps} },
 		"could not be read":   func(l *inspect.Lock) { l.State = inspect.Unknown },
 		"released or written": func(l *inspect.Lock) { l.State = inspect.Expired },
-		"not been held for that": func(l *inspect.Lock) {
+		"younger than that": func(l *inspect.Lock) {
 			*l = l.SeenFrom(tuitest.Now)
 			l.HeldIsMinimum = false
 		},

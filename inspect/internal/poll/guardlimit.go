@@ -1,0 +1,95 @@
+package poll
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// This file decides how many connections a guard may open.
+
+// connectionsLeft is how many a new guard of so many keys may open to each server. It enters its count in g.
+// A lone key costs one connection, as any command does, so its release does not wait for a count.
+func (i *Inspector) connectionsLeft(ctx context.Context, layout *store.Layout, keys int, g *judge.Guard) int {
+	open := i.guards.connections()
+	if keys != 1 || open > 0 {
+		g.FreeConnections = i.freeConnections(ctx, layout.Servers)
+	}
+	return max(0, g.ConnectionLimit(open)-open)
+}
+
+// freeConnections is how many more clients the fullest of some servers accepts. Once a quorum has replied, it waits
+// only briefly for the others, which may be down.
+func (i *Inspector) freeConnections(ctx context.Context, servers []store.Server) (fewest evidence.Maybe[int]) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	counts := make(chan evidence.Maybe[int], len(servers))
+	for _, server := range servers {
+		go func() {
+			var free evidence.Maybe[int]
+			watcher, can := server.(store.KeyWatcher)
+			if can {
+				free = watcher.FreeConnections(ctx)
+			}
+			counts <- free
+		}()
+	}
+
+	var late <-chan time.Time
+	for replies := range len(servers) {
+		if replies == i.quorum {
+			late = time.After(briefWait(servers[0].Describe().Timeout))
+		}
+		select {
+		case <-late:
+			return fewest
+		case free := <-counts:
+			if free.Known && (!fewest.Known || free.Value < fewest.Value) {
+				fewest = free
+			}
+		}
+	}
+	return fewest
+}
+
+func enterNoConnection(layout *store.Layout, keys []string, g *judge.Guard) {
+	for _, key := range keys {
+		for n, server := range layout.Servers {
+			if stores(layout, n, key) {
+				g.States[judge.NodeKey{Node: server.Describe().Name, Key: key}] = judge.WatchNoConnection
+			}
+		}
+	}
+}
+
+// connections is at most how many the guards have open to one server.
+func (gs *guards) connections() (open int) {
+	gs.mu.Lock()
+	all := slices.Collect(maps.Values(gs.watches))
+	gs.mu.Unlock()
+	for _, watches := range all {
+		if watches.list != nil {
+			open += watches.list.openBatches()
+		} else if len(watches.keys) > 0 { // it has one key
+			open++
+		}
+	}
+	return open
+}
+
+func (l *watchedList) openBatches() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	open := make(map[*watchedBatch]bool)
+	for _, b := range l.batchOf {
+		if len(b.ends) > 0 {
+			open[b] = true
+		}
+	}
+	return len(open)
+}
