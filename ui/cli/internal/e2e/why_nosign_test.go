@@ -125,7 +125,7 @@ func TestAKeyNamedLikeDataShowsItsRefusals(t *testing.T) {
 
 func TestARecordThatClientsMistakeForTheirLockGetsNoRelease(t *testing.T) {
 	const key = "tide-table"
-	const claim = `{"by":"harbour-3"}`
+	const record = `{"high":"06:12"}`
 	for name, c := range map[string]struct {
 		offered string
 		ttl     time.Duration
@@ -133,11 +133,11 @@ func TestARecordThatClientsMistakeForTheirLockGetsNoRelease(t *testing.T) {
 	}{
 		"a token":           {harness.UniqueToken, 0, []string{"differs from the plain value", "!--token"}},
 		"a constant, a TTL": {"1", time.Hour, []string{"differs from the plain value", "!--token"}},
-		"such a record":     {`{"by":"harbour-4"}`, 0, []string{"dlock release " + key + " --token"}},
+		"such a record":     {`{"high":"18:40"}`, 0, []string{"dlock release " + key + " --token"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := harness.NewClientSite(t)
-			in.Admin.Set(t.Context(), key, claim, c.ttl)
+			in.Admin.Set(t.Context(), key, record, c.ttl)
 			in.Repeat(100*time.Millisecond, func(ctx context.Context, conn *redis.Conn) { conn.SetNX(ctx, key, c.offered, time.Minute) })
 			in.Evidence = []harness.Awaited{func(r who.Report) bool { return len(r.Locks) > 0 && r.Locks[0].FailedAttempts > 2 }}
 			harness.WantOnEitherStream(t, in.Why("refused", key, "--for", "2s"), c.want...)
