@@ -27,7 +27,7 @@ func (a *App) noRelease() text.Safe {
 	switch l := a.subject(); {
 	case a.forbidden() != "":
 		return a.forbidden()
-	case a.view == viewLocks && a.marks.Len() > 0:
+	case a.view == viewLocks && a.marks.Len() > 0, a.leakAge() != "":
 		return ""
 	case l == nil:
 		return a.noSubject()
@@ -36,6 +36,15 @@ func (a *App) noRelease() text.Safe {
 	default:
 		return words.WhyNoOwner(l)
 	}
+}
+
+// leakAge is the age for the release of the selected row if that stands for a leak, and otherwise "".
+func (a *App) leakAge() string {
+	g := a.locks.SelectedGroup()
+	if g == nil || a.view != viewLocks {
+		return ""
+	}
+	return g.LeakAge(a.screenContext())
 }
 
 // releaseIdle reports whether the screen shows nothing that could be released.
@@ -47,11 +56,14 @@ func (a *App) releaseIdle() bool {
 	return isLost && !hasMarks || a.storeRefuses() || words.QuorumLost(a.shown.Target)
 }
 
-// askRelease opens the dialog for the marked locks, or for the selected lock.
+// askRelease opens the dialog for the marked locks, or for the selected lock or leak.
 func (a *App) askRelease() cmd {
 	switch {
 	case a.view == viewLocks && a.marks.Len() > 0:
 		return a.releaseBy("marked")
+	case a.leakAge() != "": // its watch names the group, so the row need not be selected first
+		a.locks.MovedAt = a.now
+		return a.releaseByAge([]string{a.leakAge()})
 	case a.inOverview():
 		a.locks.MovedAt = a.now
 		return a.tell("selected the first lock; press X again to release it")

@@ -11,6 +11,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/internal/draw"
 )
 
 // writableScreen is a server screen whose dialogs can release.
@@ -64,6 +65,22 @@ func TestAReleaseByAgeWatchesTheLocksAndAsksOnce(t *testing.T) {
 	if !slices.Equal(left, []string{"lock:job:30", "lock:job:31", "lock:other"}) {
 		t.Errorf("%q are left:\n%s", left, s.view())
 	}
+}
+
+func TestXOnTheRowOfALeakOpensTheReleaseThatItsPanelAdvises(t *testing.T) {
+	t.Parallel()
+	snap := shop(1000, 0)
+	for _, l := range snap.Locks[1:20] {
+		l.Findings = []inspect.Finding{{ID: "leaked", Severity: inspect.Low}}
+	}
+	snap.Locks[20].Findings = []inspect.Finding{{ID: "leak", Severity: inspect.Medium}}
+	for _, l := range snap.Locks[1:21] {
+		l.Expiry.At = t0.Add(time.Hour)
+	}
+	s := foldedScreen(t, 120, 36, Config{}, snap)
+	s.mustShow("press X to watch them for 1m")
+	s.app.onKey(draw.Key{Name: "X", Typed: "X", At: s.now})
+	s.mustShow("Force-release lock:order:* held for 1m")
 }
 
 func TestReleaseOwnerSelectsLikeTheCommandLine(t *testing.T) {

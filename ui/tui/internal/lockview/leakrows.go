@@ -82,9 +82,23 @@ func (g *GroupRow) isLargeLeak() bool {
 	return g.firstCase != nil && g.problem.Value.Name == inspect.StatusLeak
 }
 
+// LeakAge is the age of the release that the panel of a leak's row advises, or "" if it advises none.
+func (g *GroupRow) LeakAge(sc *screen.Context) string {
+	if !g.isLargeLeak() {
+		return ""
+	}
+	v := sc.Verdict(g.first)
+	if !v.EndsLeak {
+		return ""
+	}
+	return v.OverdueAge()
+}
+
 // leakPanel is the panel of the leak's first lock, without what concerns only that one.
 func leakPanel(sc *screen.Context, g *GroupRow) infoPanel {
-	p := panelOf(sc, g.first)
+	ofRow := *sc
+	ofRow.OnLeakRow = true
+	p := panelOf(&ofRow, g.first)
 	p.title = words.Prose(g.Pattern)
 	p.remark = groupKeys(sc, g)
 	p.chart = nil

@@ -336,13 +336,14 @@ func (t *attempt) age(b words.Briefing) text.Safe {
 }
 
 // alive says whether the holder is alive, in the words of the lock list. active reports a renewal
-// or an acquisition within the last TTL: no proof that it is alive, but a reason to warn.
+// or an acquisition within the last TTL: no proof that it is alive, but a reason to warn. An acquisition
+// is none if the hold has since stayed unchanged for the age that the user chose.
 func (t *attempt) alive(sc *screen.Context, readAt time.Time) (message text.Safe, active bool) {
 	b, d := t.describe(sc, readAt)
 	l := t.facts()
 	at := b.Snapshot.At
 	last := l.LastRenewal
-	if last.IsZero() && !l.HeldIsMinimum {
+	if last.IsZero() && !l.HeldIsMinimum && t.evidence.Lock == nil {
 		last = l.HeldSince
 	}
 	recent := !last.IsZero() && !l.Expiry.Never && at.Sub(last) <= cmp.Or(l.FullTTL, 10*time.Second)

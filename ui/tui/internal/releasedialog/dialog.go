@@ -5,7 +5,7 @@
 // release.go is the state machine of a release, attempt.go that of one lock in it, watch.go that of
 // the watch before a release of a list, and undo.go that of the undo. word.go decides what confirms a release,
 // and reason.go has the field for its reason. owner.go keeps the jobs of a running holder out of a release.
-// The other files draw.
+// The other files draw: list.go the rows of a list, and listsummary.go what comes before them.
 package releasedialog
 
 import (
@@ -126,8 +126,8 @@ func (d *Dialog) open(locks int, setup Setup, create func() (*releaseDialog, Eff
 	return e
 }
 
-// OpenReleaseByAge opens the release dialog for those of the locks that have been held for some time. It watches
-// them first if the age of none is proven. scope names the locks, such as "lock:orders:*".
+// OpenReleaseByAge watches the locks for some time, and then opens the release dialog for those that have stayed
+// unchanged. scope names the locks, such as "lock:orders:*".
 func (d *Dialog) OpenReleaseByAge(
 	scope text.Safe, locks []*inspect.Lock, heldFor time.Duration, setup Setup, now time.Time,
 ) Effect {

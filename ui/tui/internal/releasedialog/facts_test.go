@@ -15,7 +15,7 @@ func TestAWarningNamesItsLocksUnlessItAppliesToAll(t *testing.T) {
 	for i := range d.items {
 		d.items[i].Plan.Warnings = append(d.items[i].Plan.Warnings, "A node is down.")
 	}
-	lines := d.list(drawnOn(120, 36), 100)
+	lines, _ := d.list(drawnOn(120, 36), 100)
 	tuitest.LineWith(t, lines, "lock:batch:01: It was renewed.")
 	if all := tuitest.LineWith(t, lines, "A node is down."); strings.Contains(all, "lock:batch") {
 		t.Error(all)

@@ -65,13 +65,16 @@ func drawnOn(w, h int) *screen.Context {
 	return tuitest.ContextOf(new(tuitest.Incident()), w, h)
 }
 
-func TestBulkMustBeReadToItsEnd(t *testing.T) {
+func TestAListWithARunningHolderMustBeReadToItsEnd(t *testing.T) {
 	d, now := listing(t, 60)
-	d.seen = false
+	last := &d.items[59].history
+	last.Renewals = 2
+	last.LastRenewal = now
+	last.RenewalPeriod = time.Minute
 	sc := drawnOn(80, 24)
 	d.lines(sc, 76, 18)
 	if d.seen {
-		t.Fatal("60 locks fit on a screen of 24 lines")
+		t.Fatal("the last row need not be read")
 	}
 	now = now.Add(quietCap)
 	for _, c := range d.word {

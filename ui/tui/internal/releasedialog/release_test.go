@@ -574,7 +574,8 @@ func TestReleaseCountsEachNodeOnce(t *testing.T) {
 	plan := &r.d.single().Plan
 	plan.Steps = append(plan.Steps, plan.Steps...)
 	sc := drawnOn(120, 36)
-	tuitest.LineWith(t, r.d.list(sc, 100), "5/5 nodes")
+	rows, _ := r.d.list(sc, 100)
+	tuitest.LineWith(t, rows, "5/5 nodes")
 }
 
 func TestReleaseOfBothOwnersOfASplit(t *testing.T) {

@@ -234,6 +234,7 @@ func TestWhatAReleaseByAgeLeavesOut(t *testing.T) {
 		"younger than that": func(l *inspect.Lock) {
 			*l = l.SeenFrom(tuitest.Now)
 			l.HeldIsMinimum = false
+			l.Expiry.At = tuitest.Now.Add(10 * time.Second) // else it would reach the age during the watch
 		},
 		"its holder renews it":    func(l *inspect.Lock) { l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, tuitest.Now, time.Minute },
 		"expires within a minute": func(l *inspect.Lock) { l.Expiry.At = tuitest.Now.Add(time.Second) },

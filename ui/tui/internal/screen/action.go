@@ -39,6 +39,8 @@ func (sc *Context) releaseKey(s diagnosis.Step, v *Verdict) text.Safe {
 	switch {
 	case sc.ReadOnly != "":
 		return ""
+	case s.Kind == diagnosis.StepReleaseLeak && sc.OnLeakRow:
+		return "press X to watch them for " + text.Clean(v.OverdueAge()) + " and release them"
 	case s.Kind == diagnosis.StepReleaseLeak:
 		return "type :release held " + text.Clean(v.OverdueAge())
 	case s.Kind == diagnosis.StepRelease:
