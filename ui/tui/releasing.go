@@ -27,7 +27,7 @@ func (a *App) noRelease() text.Safe {
 	switch l := a.subject(); {
 	case a.forbidden() != "":
 		return a.forbidden()
-	case a.view == viewLocks && a.marks.Len() > 0, a.leakAge() != "":
+	case a.view == viewLocks && a.marks.Len() > 0, l == nil && a.leakAge() != "":
 		return ""
 	case l == nil:
 		return a.noSubject()
@@ -38,13 +38,12 @@ func (a *App) noRelease() text.Safe {
 	}
 }
 
-// leakAge is the age for the release of the selected row if that stands for a leak, and otherwise "".
+// leakAge is the age for the release of the selected row if that stands for a large leak, and otherwise "".
 func (a *App) leakAge() string {
-	g := a.locks.SelectedGroup()
-	if g == nil || a.view != viewLocks {
+	if a.view != viewLocks {
 		return ""
 	}
-	return g.LeakAge(a.screenContext())
+	return a.locks.LeakAge(a.screenContext())
 }
 
 // releaseIdle reports whether the screen shows nothing that could be released.
@@ -61,14 +60,15 @@ func (a *App) askRelease() cmd {
 	switch {
 	case a.view == viewLocks && a.marks.Len() > 0:
 		return a.releaseBy("marked")
-	case a.leakAge() != "": // its watch names the group, so the row need not be selected first
-		a.locks.MovedAt = a.now
-		return a.releaseByAge([]string{a.leakAge()})
 	case a.inOverview():
 		a.locks.MovedAt = a.now
 		return a.tell("selected the first lock; press X again to release it")
 	}
 	a.locks.MovedAt = a.now // who asks about a row has chosen it
+	age := a.leakAge()
+	if age != "" {
+		return a.releaseByAge([]string{age})
+	}
 	return a.openRelease("", []*inspect.Lock{a.subject()}, nil)
 }
 

@@ -67,20 +67,36 @@ func TestAReleaseByAgeWatchesTheLocksAndAsksOnce(t *testing.T) {
 	}
 }
 
-func TestXOnTheRowOfALeakOpensTheReleaseThatItsPanelAdvises(t *testing.T) {
+func TestXOnTheRowOfALargeLeakOpensTheReleaseThatItsPanelAdvises(t *testing.T) {
 	t.Parallel()
-	snap := shop(1000, 0)
-	for _, l := range snap.Locks[1:20] {
-		l.Findings = []inspect.Finding{{ID: "leaked", Severity: inspect.Low}}
+	const ofLeak = "Force-release lock:order:* held for 1m"
+	for name, c := range map[string]struct {
+		size           int
+		hasTTL         bool
+		advice, dialog string
+	}{
+		"one row":           {20, true, "then press X to watch", ofLeak},
+		"locks with no TTL": {20, false, "then press X to watch", ofLeak},
+		"a few locks":       {5, true, "then type :release", "Force-release ("},
+	} {
+		t.Run(name, func(t *testing.T) {
+			snap := shop(1000, 0)
+			for _, l := range snap.Locks[1 : 1+c.size] {
+				l.Expiry.At = t0.Add(time.Hour)
+				l.Findings = []inspect.Finding{{ID: "leaked", Severity: inspect.Low}}
+				if !c.hasTTL {
+					l.Expiry = inspect.Expiry{Never: true}
+					l.Flags = []inspect.Flag{inspect.NoExpiry}
+					l.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.High}, {ID: "overdue", Severity: inspect.Low}}
+				}
+			}
+			snap.Locks[1].Findings = []inspect.Finding{{ID: "leak", Severity: inspect.Medium}}
+			s := foldedScreen(t, 120, 36, Config{}, snap)
+			s.mustShow(c.advice)
+			s.app.onKey(draw.Key{Name: "X", Typed: "X", At: s.now})
+			s.mustShow(c.dialog)
+		})
 	}
-	snap.Locks[20].Findings = []inspect.Finding{{ID: "leak", Severity: inspect.Medium}}
-	for _, l := range snap.Locks[1:21] {
-		l.Expiry.At = t0.Add(time.Hour)
-	}
-	s := foldedScreen(t, 120, 36, Config{}, snap)
-	s.mustShow("press X to watch them for 1m")
-	s.app.onKey(draw.Key{Name: "X", Typed: "X", At: s.now})
-	s.mustShow("Force-release lock:order:* held for 1m")
 }
 
 func TestReleaseOwnerSelectsLikeTheCommandLine(t *testing.T) {

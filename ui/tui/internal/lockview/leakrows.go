@@ -82,23 +82,38 @@ func (g *GroupRow) isLargeLeak() bool {
 	return g.firstCase != nil && g.problem.Value.Name == inspect.StatusLeak
 }
 
-// LeakAge is the age of the release that the panel of a leak's row advises, or "" if it advises none.
-func (g *GroupRow) LeakAge(sc *screen.Context) string {
-	if !g.isLargeLeak() {
+// leadsLargeLeak reports whether a lock's own row stands for a large leak. That happens if the other locks have another
+// problem too, such as a missing TTL. l may be nil.
+func leadsLargeLeak(sc *screen.Context, l *inspect.Lock) bool {
+	return l != nil && l.Status().Name == inspect.StatusLeak && sc.Verdict(l).LeakSize() > handful
+}
+
+// LeakAge is the age of the release that the panel advises if the selected row stands for a large leak, and otherwise "".
+func (v *View) LeakAge(sc *screen.Context) string {
+	first := v.SelectedLock(sc.Snap)
+	g := v.SelectedGroup()
+	if g != nil && g.isLargeLeak() {
+		first = g.first
+	} else if !leadsLargeLeak(sc, first) {
 		return ""
 	}
-	v := sc.Verdict(g.first)
-	if !v.EndsLeak {
+	verdict := sc.Verdict(first)
+	if !verdict.EndsLeak {
 		return ""
 	}
-	return v.OverdueAge()
+	return verdict.OverdueAge()
+}
+
+// onLeakRow returns the context for the panel of such a row.
+func onLeakRow(sc *screen.Context) *screen.Context {
+	ofRow := *sc
+	ofRow.OnLeakRow = true
+	return &ofRow
 }
 
 // leakPanel is the panel of the leak's first lock, without what concerns only that one.
 func leakPanel(sc *screen.Context, g *GroupRow) infoPanel {
-	ofRow := *sc
-	ofRow.OnLeakRow = true
-	p := panelOf(&ofRow, g.first)
+	p := panelOf(onLeakRow(sc), g.first)
 	p.title = words.Prose(g.Pattern)
 	p.remark = groupKeys(sc, g)
 	p.chart = nil
