@@ -133,7 +133,7 @@ func TestARecordThatClientsMistakeForTheirLockGetsNoRelease(t *testing.T) {
 	}{
 		"a token":           {harness.UniqueToken, 0, []string{"differs from the plain value", "!--token"}},
 		"a constant, a TTL": {"1", time.Hour, []string{"differs from the plain value", "!--token"}},
-		"such a record":     {`{"high":"18:40"}`, 0, []string{"dlock release " + key + " --token"}},
+		"such a record":     {`{"high":"18:40"}`, 0, []string{"is held and clients want it", "!differs"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := harness.NewClientSite(t)
