@@ -21,7 +21,7 @@ func (c *Case) trackHang() {
 		c.Holds.NoteHang(c.id.Key, trace.TokenHash(c.track.tracked.token), c.now)
 	default:
 		if c.alarms[c.id.Key] != nil {
-			c.Holds.DropHang(c.id.Key)
+			c.Holds.DropHang(c.id.Key, trace.TokenHash(c.track.tracked.token))
 		}
 	}
 }
@@ -29,7 +29,7 @@ func (c *Case) trackHang() {
 // reviewHang takes a hold that has just ended. If a node was away during its last TTL, that may be what has stopped
 // its renewals, and its holder may still be running.
 func (c *Case) reviewHang(h *holds.Hold) {
-	if c.alarms[c.id.Key] == nil || c.extract {
+	if h.Ending != holds.Expired || c.extract {
 		return
 	}
 	lastRenewal := h.End.Add(-h.TTL - time.Second)
@@ -38,6 +38,6 @@ func (c *Case) reviewHang(h *holds.Hold) {
 		return past.wasAwaySince(lastRenewal) || past.gapEnded.After(lastRenewal)
 	}
 	if slices.ContainsFunc(c.ballots, wasAway) {
-		c.Holds.DropHang(c.id.Key)
+		c.Holds.DropHang(c.id.Key, h.TokenHash)
 	}
 }

@@ -67,3 +67,26 @@ func TestStoppingAHungHolderRaisesNoNewAlarm(t *testing.T) {
 		}
 	}
 }
+
+func TestAHangExcusesNoLaterHoldWithTheSameToken(t *testing.T) {
+	const ttl = 10 * time.Second
+	for _, traces := range []bool{false, true} {
+		s := newServer(t, true, traces)
+		s.jobs(3, "", ttl)
+		s.attempt(1, firstToken, ttl)
+		s.leads(firstToken, 51*time.Second)
+		s.wait(time.Second)
+		if s.verdict() != "stuck" {
+			t.Fatalf("%v before the release", s.last.Status())
+		}
+		s.release(1, firstToken)
+		s.wait(5 * time.Second)
+
+		s.attempt(1, firstToken, ttl)
+		s.leads(firstToken, 6*time.Second)
+		s.takeOver(ttl)
+		if got := s.verdict(); got != "overrun" {
+			t.Errorf("traced %v: %q; %v", traces, got, s.last.Findings)
+		}
+	}
+}

@@ -27,10 +27,12 @@ func (l *Log) NoteHang(key, tokenHash string, now time.Time) {
 }
 
 // DropHang withdraws [Log.NoteHang], since the problem has ended or something else may have stopped the renewals.
-func (l *Log) DropHang(key string) {
+// The hang of an earlier holder stays, or its expiry would become an alarm afterwards.
+func (l *Log) DropHang(key, tokenHash string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if k := l.find(key); k != nil {
+	k := l.find(key)
+	if k != nil && k.hang != nil && k.hang.tokenHash == tokenHash {
 		k.hang = nil
 	}
 }
@@ -66,7 +68,9 @@ func (l *Log) endsHang(key string, h *Hold) bool {
 	if k == nil || k.hang == nil || k.hang.tokenHash != h.TokenHash {
 		return false
 	}
-	isAnotherHold := h.Constant && (h.Start.After(k.hang.seen) || h.End.Before(k.hang.seen.Add(-PollDelay)))
+	// A token that looks unique may still be one process's for all of its holds.
+	beganLater := h.Start.After(k.hang.seen) && (h.Constant || h.StartSeen || h.New)
+	endedEarlier := h.End.Before(k.hang.seen.Add(-PollDelay))
 	isStillConnected := h.End.Sub(k.hang.connectedAt) < ContentionLasts
-	return !isAnotherHold && !isStillConnected
+	return !beganLater && !endedEarlier && !isStillConnected
 }
