@@ -52,6 +52,7 @@ func (f *configFile) takeMisplaced(under []string, table map[string]any) {
 		case isMisplaced(under, key, table[key]):
 			f.misplaced = append(f.misplaced, misplacedKey{key, table[key], f.lines[pathOf(path...)], under})
 			delete(table, key)
+			f.takeMisplaced(path, inner) // a run that needs none of that table may need a line below it
 		case isTable && path[0] == keyProfile:
 			f.takeMisplaced(path, inner)
 		}

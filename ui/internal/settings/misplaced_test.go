@@ -69,6 +69,15 @@ func TestAMisplacedKeyIsRejectedOnlyIfItWouldChangeTheRun(t *testing.T) {
 	}
 }
 
+func TestAMisplacedTableHidesNoKeyBelowIt(t *testing.T) {
+	file := writeFile(t, "[profile.prod]\nnodes = ['redis://prod']\n[max_hold]\n'lock:a' = '1m'\ndefault_profile = 'prod'\n")
+	s := Settings{IgnoresStatements: true}
+	s.Register(pflag.NewFlagSet("", pflag.ContinueOnError), NewEnvironment([]string{"DLOCK_CONFIG=" + file}), []string{"default"})
+	if err := s.Resolve(false); err == nil || !strings.Contains(err.Error(), ":5: default_profile") {
+		t.Error(err)
+	}
+}
+
 func TestAProfileMayBeNamedLikeASetting(t *testing.T) {
 	for _, name := range append(profileKeys(), keyDefaultProfile) {
 		file := writeFile(t, "[profile."+name+"]\nnodes = ['redis://h']\n")
