@@ -32,7 +32,16 @@ func (h *hold) isCut() bool { return h.ttl() > 0 && h.ttl() < h.cut.from }
 // wasCutShort reports whether the hold would still have been stored at a time, had its TTL not been shortened.
 func (h *hold) wasCutShort(at instant) bool { return h.isCut() && at < h.cut.until }
 
+func (h *hold) cutFact() string {
+	return fmt.Sprintf("The holder shortened the TTL from %s to %s.", timetext.Rounded(h.cut.from), timetext.Precise(h.ttl()))
+}
+
 func (h *hold) cutFix() string {
-	return fmt.Sprintf("The holder shortened the TTL from %s to %s. Correct the TTL that it sets after acquiring, and check its unit.",
-		timetext.Rounded(h.cut.from), timetext.Precise(h.ttl()))
+	return h.cutFact() + " Correct the TTL that it sets after acquiring, and check its unit."
+}
+
+// unreleasedCutFix is for a holder that was not seen to work after the expiry.
+func (h *hold) unreleasedCutFix() string {
+	return h.cutFact() + " If that is intended, search its log for a skipped release, a crash or a pause. " +
+		"Otherwise correct that TTL, and check its unit."
 }

@@ -13,6 +13,8 @@ func TestAHolderThatShortenedItsTTLIsNotToldToRaiseIt(t *testing.T) {
 		{"right after the acquisition", "200 1 SET k $A NX EX 600; 201 1 PEXPIRE k 600; 3500 " + aFails, cut},
 		{"a watchdog", "200 1 SET k $A NX EX 600;" + every(400, 600, 1800, shortens) + "3500 " + aFails, cut},
 		{"a release just in time", "200 1 SET k $A NX EX 600; 2200 " + shortens + "2790 " + aReleases, cut},
+		{"no late command", "50 " + bHolds + "60 " + bReleases + "200 1 SET k $A NX EX 600; 201 1 PEXPIRE k 600;" +
+			"3000 " + bHolds + "3100 " + bReleases, cut + ". If that is intended"},
 		{"work that outlasts both", "200 1 SET k $A NX EX 3; 1200 " + shortens + "3500 " + aFails, "Raise the TTL"},
 	} {
 		all, _ := replayed(t, "0 9 DEL k;"+c.rows+"9000 9 PING").Findings()

@@ -45,6 +45,21 @@ func (c Case) overwrittenHolds() (count int) {
 	return count
 }
 
+// onlySeemsHandedOver reports whether a lock that seems healthy has had such a hold.
+func (c Case) onlySeemsHandedOver() bool {
+	return c.Conclusion == inspect.SeemsHealthy && c.overwrittenHolds() > 0 && !c.Lock.Muted
+}
+
+// overwriteNote is a sentence for the headline, or "". No list has these locks, since they raise no alarm.
+func (s *Survey) overwriteNote() text.Safe {
+	if len(s.overwritten) == 0 {
+		return ""
+	}
+	more := len(s.overwritten) - 1
+	locks := s.plainWriter().Voice.Key(s.overwritten[0]) + onlyIf(more > 0, " and "+words.Plural(more, "other lock", "other locks"))
+	return "Holds of " + locks + " were overwritten before a release, as by a SET without NX."
+}
+
 // overwrites keeps such holds from passing for handovers. The trace lists only the latest holds.
 func (c Case) overwrites() text.Safe {
 	n := c.overwrittenHolds()

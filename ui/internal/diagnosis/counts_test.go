@@ -86,4 +86,7 @@ func TestOverwrittenHoldsAreCountedAsSuch(t *testing.T) {
 	answer := survey.writer().Explain(*survey.Asked)
 	wantIn(t, string(answer.Sentence), "changed hands 6 times in 14s, but at least 2 holds were overwritten before a release")
 	wantIn(t, flat(answer.Steps...), "acquires it with NX")
+
+	all := surveyOf(s, 14*time.Second)
+	wantIn(t, string(all.Headline()), "Holds of lock:a were overwritten before a release", "No other problem")
 }

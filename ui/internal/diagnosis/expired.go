@@ -129,5 +129,6 @@ func (c explainedLock) withReleaseQuestion(steps []Step) []Step {
 
 // seemsNeverReleased reports whether the present hold is likely to expire, as all earlier ones did.
 func (c Case) seemsNeverReleased() bool {
-	return c.onlyExpiries() > 1 && !c.Holder.Renews() && c.Holder.WaitsFor == ""
+	willExpire := !c.Lock.Expiry.Never && !c.Holder.Renews()
+	return c.onlyExpiries() > 1 && willExpire && c.Holder.WaitsFor == ""
 }

@@ -105,3 +105,24 @@ func TestALockWhoseHoldsAllExpireIsNotBlamedOnAHungProcess(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAHoldThatWillExpireIsTakenForNeverReleased(t *testing.T) {
+	expired := inspect.TracedHold{Ending: trace.Expired, End: now.Add(-time.Second)}
+	hung := assessment{
+		Conclusion: inspect.SeemsHung, Status: inspect.Status{Name: inspect.StatusOverdue},
+		Holder: inspect.Liveness{Connected: true}, Demand: wanted,
+	}
+	for _, lacksTTL := range []bool{false, true} {
+		s := diagnosistest.New()
+		for _, key := range []string{"lock:a", "mutex:b"} {
+			l := s.Add(key, hung)
+			l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{expired, expired}}
+			l.Expiry.Never = lacksTTL
+		}
+		survey := surveyOf(s, 14*time.Second)
+		steps := flat(survey.writer().Explain(*survey.Problems[0]).Steps...)
+		if strings.Contains(steps, "stop it") != lacksTTL || strings.Contains(steps, string(checkForRelease)) == lacksTTL {
+			t.Errorf("without a TTL %v: %s", lacksTTL, steps)
+		}
+	}
+}

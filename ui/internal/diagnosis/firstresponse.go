@@ -50,7 +50,7 @@ func (c explainedLock) responseToTwoHolders() text.Safe {
 	case cause != nil && cause.RenewalsStopped:
 		return afterStoppedRenewals
 	case c.Status.Unconfirmed:
-		return "Check that the earlier holder has stopped, and that the TTL is long enough"
+		return "Check that the earlier holder has stopped, and why it lost the lock"
 	}
 	return "Check whether work was done twice; if both holders still run, stop one"
 }

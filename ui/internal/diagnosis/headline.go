@@ -14,14 +14,14 @@ import (
 // Headline opens a survey of all locks that has no problem. It introduces the list of suspects, if there is one.
 func (s *Survey) Headline() text.Safe {
 	overlap := onlyIf(s.FollowsOverlap, "A risk of two holders was found recently.")
-	return s.plainWriter().withDatabase(words.Join(" ", overlap, s.evictionNote(), s.headlineOfRun()))
+	return s.plainWriter().withDatabase(words.Join(" ", overlap, s.evictionNote(), s.overwriteNote(), s.headlineOfRun()))
 }
 
 func (s *Survey) headlineOfRun() text.Safe {
 	w := s.plainWriter()
 	gaps := s.Gaps(w)
 	decisive := slices.IndexFunc(gaps, Gap.isDecisive)
-	followsWarning := s.FollowsOverlap || len(s.FaultyNodes(w.Voice))+len(s.Failovers())+len(s.evictingNodes()) > 0
+	followsWarning := s.FollowsOverlap || len(s.FaultyNodes(w.Voice))+len(s.Failovers())+len(s.evictingNodes())+len(s.overwritten) > 0
 	noProblem := "No " + onlyIf(followsWarning, "other ") + "problem"
 	noCause := s.noCauseFound(followsWarning || len(s.MissingLeaders) > 0)
 	var cannotTell text.Safe
@@ -78,34 +78,29 @@ func (s *Survey) suspectFacts() text.Safe {
 	locks := words.Plural(n, "lock", "locks")
 	allQuiet := !some(func(c *Case) bool { return !c.isQuiet() })
 	allCommon := !some(func(c *Case) bool { return c.Suspicion < Quiet })
-	allWanted := !some(func(c *Case) bool { return !c.Demand.Any() || c.mayBeOnlyObserved() })
-	unseen := cannotSeeHoldersOf(s.Suspects)
+	// A leader is counted apart, since it is meant to stay, and its standbys are meant to be refused.
+	others := slices.DeleteFunc(slices.Clone(s.Suspects), func(c *Case) bool { return c.isPlainLeader() })
+	leaders := n - len(others)
+	andLeaders := onlyIf(leaders > 0, " "+renewedFact(words.Plural(leaders, "other lock", "other locks"), leaders))
+	otherLocks := words.Plural(len(others), "lock", "locks")
+	allWanted := !slices.ContainsFunc(others, func(c *Case) bool { return !c.Demand.Any() || c.mayBeOnlyObserved() })
 	switch {
 	case !some(func(c *Case) bool { return !c.hasReservation() }):
 		return locks + words.Verb(n, " is", " are") + " not held, but reserved for a waiter that does not take its turn."
 	case first.mayOverlap(), first.losesHolds(), first.skipped.isSuspect(), first.hasReservation():
-		return locks + words.Verb(n, " needs", " need") + " a closer look."
+		return otherLocks + words.Verb(len(others), " needs", " need") + " a closer look." + andLeaders
 	case allQuiet && some(func(c *Case) bool { return c.Lock.Isolated() }):
 		return words.Plural(n, "key", "keys") + " stayed, and dlock cannot see whether " +
 			words.Verb(n, "it is data or a held lock.", "they are data or held locks.")
 	case s.suspectsOnlyLeaders():
 		return renewedFact(locks, n)
-	case !allCommon && allWanted && some(func(c *Case) bool { return !c.isPlainLeader() }):
-		return s.wantedFacts()
+	case !allCommon && allWanted:
+		return "Clients want " + otherLocks + " and do not get " + words.Verb(len(others), "it", "them") +
+			", and " + cannotSeeHoldersOf(others) + "." + andLeaders
 	case first.Suspicion >= Quiet:
-		return locks + " stayed held, and " + unseen + "."
+		return locks + " stayed held, and " + cannotSeeHoldersOf(s.Suspects) + "."
 	}
-	return locks + " may be stuck, and " + unseen + "."
-}
-
-// wantedFacts counts leaders apart, since their standbys are meant to be refused.
-func (s *Survey) wantedFacts() text.Safe {
-	wanted := slices.DeleteFunc(slices.Clone(s.Suspects), func(c *Case) bool { return c.isPlainLeader() })
-	n := len(wanted)
-	leaders := len(s.Suspects) - n
-	facts := "Clients want " + words.Plural(n, "lock", "locks") + " and do not get " + words.Verb(n, "it", "them") +
-		", and " + cannotSeeHoldersOf(wanted) + "."
-	return words.Join(" ", facts, onlyIf(leaders > 0, renewedFact(words.Plural(leaders, "other lock", "other locks"), leaders)))
+	return otherLocks + " may be stuck, and " + cannotSeeHoldersOf(others) + "." + andLeaders
 }
 
 func renewedFact(locks text.Safe, n int) text.Safe {

@@ -17,12 +17,15 @@ func TestAListOfSuspectsBeginsWithWhatWasSeen(t *testing.T) {
 	leader := assessment{Conclusion: inspect.SeemsLeader, Holder: renews, Demand: wanted}
 	const besideLeader = "Clients want 1 lock and do not get it, and dlock cannot see whether its holder is alive. " +
 		"1 other lock is renewed, as by a leader or a long job."
+	const slowBesideLeader = "1 lock may be stuck, and dlock cannot see whether its holder is making progress. " +
+		"1 other lock is renewed, as by a leader or a long job."
 	for want, locks := range map[string][]assessment{
 		"1 lock stayed held, and dlock cannot see whether its holder is alive.":                    {quiet},
 		"2 locks stayed held, and dlock cannot see whether their holders are alive.":               {quiet, quiet},
 		"Clients want 1 lock and do not get it, and dlock cannot see whether its holder is alive.": {awaited},
 		"2 locks may be stuck, and dlock cannot see whether their holders are making progress.":    {slow, quiet},
-		besideLeader: {awaited, leader},
+		besideLeader:     {awaited, leader},
+		slowBesideLeader: {slow, leader},
 	} {
 		s := diagnosistest.New()
 		for i, a := range locks {

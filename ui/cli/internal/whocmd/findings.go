@@ -38,17 +38,35 @@ func (p printer) deletedByOthers() {
 	p.Line("")
 }
 
+// overwritten names the locks whose holds would otherwise pass for handovers.
+func (p printer) overwritten() {
+	isOverwritten := func(h trace.Hold) bool { return h.Overwritten }
+	locks := slices.DeleteFunc(slices.Clone(p.result.Locks), func(l who.Lock) bool {
+		return !slices.ContainsFunc(l.Holds, isOverwritten)
+	})
+	if len(locks) == 0 {
+		return
+	}
+	p.Paragraph(0, "Another client overwrote a hold of "+p.firstAndCount(locks)+" before its release. "+
+		"That is normal for a takeover after a deadline. Otherwise the code acquires it without NX, and two can run at once.")
+	p.Line("")
+}
+
+func (p printer) firstAndCount(locks []who.Lock) text.Safe {
+	names := p.key(locks[0].DB, locks[0].Key)
+	if len(locks) > 1 {
+		names += safef(" and %d more", len(locks)-1)
+	}
+	return names
+}
+
 // neverReleased names the locks of which only the user knows whether they are meant to expire.
 func (p printer) neverReleased() {
 	locks := p.NeverReleased()
 	if len(locks) == 0 {
 		return
 	}
-	names := p.key(locks[0].DB, locks[0].Key)
-	if len(locks) > 1 {
-		names += safef(" and %d more", len(locks)-1)
-	}
-	p.Paragraph(0, "No release was seen of "+names+", which expired before the next acquisition. "+
+	p.Paragraph(0, "No release was seen of "+p.firstAndCount(locks)+", which expired before the next acquisition. "+
 		"That is normal for a key that is meant to expire. Otherwise every run outlasts the TTL, or dlock did not see the releases.")
 	p.Line("")
 }
@@ -118,7 +136,7 @@ func (p printer) longerRun(globs []string) {
 		return
 	}
 	if slices.ContainsFunc(p.Servers, func(s who.Server) bool { return s.Throttled }) {
-		p.Paragraph(0, "--sample-budget samples more.")
+		p.Paragraph(0, "A larger --sample-budget allows longer samples.")
 	}
 	if max(p.planned, p.At.Sub(p.Began)) >= diagnosis.LongerRun {
 		return

@@ -39,6 +39,7 @@ func (p printer) summary(globs []string) {
 	p.failovers()
 	p.incidents()
 	p.deletedByOthers()
+	p.overwritten()
 	p.neverReleased()
 	p.servers(globs)
 	p.counts()

@@ -74,6 +74,9 @@ func endCell(h trace.Hold) output.Cell {
 	case trace.StillHeld:
 		return output.Cell{Text: "still held"}
 	case trace.Unknown:
+		if h.Overwritten {
+			return output.Cell{Text: "overwritten"}
+		}
 		return output.Cell{Text: "not seen", Style: output.Faint}
 	case trace.Deleted:
 		end += " by " + text.Clean(who.Client{Addr: h.DeletedBy}.Host())
