@@ -112,9 +112,9 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 
 		if n, known := attempts[orEmpty(rec.Attempt)]; !known || rec.Attempt == nil {
 			attempts[orEmpty(rec.Attempt)] = len(t.Releases)
-			t.Releases = append(t.Releases, rec.release())
+			t.Releases = append(t.Releases, releaseOf(&rec))
 		} else if rec.Outcome != outcomeSending {
-			t.Releases[n] = rec.release()
+			t.Releases[n] = releaseOf(&rec)
 		}
 	}
 	if lines.Err() != nil {
@@ -130,7 +130,7 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 	return t, nil
 }
 
-func (rec *entry) release() record.Release {
+func releaseOf(rec *entry) record.Release {
 	hash := orEmpty(rec.TokenSHA256)
 	outcome := inspect.Outcome(rec.Outcome).Text()
 	if rec.Outcome == outcomeSending {

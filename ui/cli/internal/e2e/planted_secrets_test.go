@@ -251,7 +251,8 @@ func TestNoSecretOnAServerReachesASharedOutput(t *testing.T) {
 	saved := savedAs(t, "locks.json", s.Run("ls", "-o", "json").Out)
 	harness.WantCode(t, s.Run(append([]string{"release", "--force", "--audit", file}, keys...)...), exit.OK)
 	outputs["the audit log"] = clitest.ReadFile(t, file)
-	outputs["a report"] = s.Run("replay", saved, "--export", "-", "--audit", file).Out
+	outputs["a report"] = s.Run("replay", saved, "--export", "-", "--audit", file, "--mute", "lock:sync:"+all[0].text).Out
+	harness.WantPhrases(t, outputs["a report"], "muted for lock:sync:postgres:sha256:")
 
 	for output, content := range outputs {
 		for _, p := range all {

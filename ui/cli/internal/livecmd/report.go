@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"dlock/inspect/record"
@@ -17,6 +16,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/cli/internal/report"
+	"dlock/ui/cli/internal/shared"
 	"dlock/ui/internal/mute"
 	"dlock/ui/internal/settings"
 	"dlock/ui/internal/text"
@@ -76,11 +76,10 @@ func addReport(f *cmdutil.Factory, b *bytes.Buffer, r *record.Recording, name, g
 	if f.Deployment != "" {
 		name = f.Deployment + " in " + name
 	}
-	muted := text.Safe("")
-	if len(f.Settings.Mute) > 0 {
-		muted = text.Clean("Unconfirmed alarms are muted for " + strings.Join(f.Settings.Mute, ", "))
+	notes := []shared.Text{shared.Own(gone), shared.Own(output.Overlap(r)), shared.Own(audit.Note())}
+	if len(f.Settings.Mute) > 0 { // a glob can be a whole key, since dlock suggests the pattern of a group
+		notes = append(notes, shared.Own("Unconfirmed alarms are muted for ").Then(shared.Names(f.Settings.Mute)))
 	}
-	notes := []text.Safe{gone, output.Overlap(r), audit.Note(), muted}
 	report.Write(b, text.CleanMax(name, 200), notes, sum, audit.WasRead)
 	return nil
 }

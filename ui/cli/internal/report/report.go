@@ -12,6 +12,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/cli/internal/shared"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
@@ -40,7 +41,7 @@ type report struct {
 
 // Write writes the report of a recording of that name. notes say what is to be
 // known of the recording itself; empty ones are left out.
-func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary, audited bool) {
+func Write(b *bytes.Buffer, name text.Safe, notes []shared.Text, s *record.Summary, audited bool) {
 	r := report{b: b, day: "15:04:05", start: s.From, audited: audited, masks: masksOf(s)}
 	if s.From.Format(time.DateOnly) != s.To.Format(time.DateOnly) {
 		r.day = "2006-01-02 15:04:05"
@@ -55,8 +56,8 @@ func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary
 			text.Duration(s.To.Sub(s.From)), output.Count(s.Looks, "snapshot"))
 	}
 	for _, note := range notes {
-		if note != "" {
-			r.line("\n%s.", capital(own(note)))
+		if note.String() != "" {
+			r.line("\n%s.", capital(inMarkdown(note)))
 		}
 	}
 

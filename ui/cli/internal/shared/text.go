@@ -6,9 +6,12 @@
 package shared
 
 import (
+	"strings"
+
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/metrics"
+	"dlock/ui/internal/document"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/words"
 )
@@ -18,6 +21,9 @@ type Text struct{ text string }
 
 func (t Text) String() string { return t.text }
 
+// MarshalText lets JSON have a Text. Nothing unmarshals one, since that would not have passed the rule.
+func (t Text) MarshalText() ([]byte, error) { return []byte(document.Prose(t.text)), nil }
+
 // Then appends another text.
 func (t Text) Then(more Text) Text { return Text{t.text + more.text} }
 
@@ -26,6 +32,15 @@ func Own[S ~string](s S) Text { return Text{string(s)} }
 
 // Name is a key or a glob.
 func Name(key string) Text { return Text{dialect.MaskName(key)} }
+
+// Names is a list of keys or globs.
+func Names(keys []string) Text {
+	var masked []string
+	for _, key := range keys {
+		masked = append(masked, dialect.MaskName(key))
+	}
+	return Text{strings.Join(masked, ", ")}
+}
 
 // Label is the group of a key, as the metrics call it.
 func Label(key string) Text { return Text{metrics.GroupOf(key)} }
