@@ -135,3 +135,19 @@ func TestASavedViewHasItsOwnCopyOfTheDemo(t *testing.T) {
 		t.Errorf("error %v; saved:\n%s", err, &saved)
 	}
 }
+
+func TestDamageStaysInASmallExplanation(t *testing.T) {
+	s := colouredDemo(t, demoWith(func(s *demo.Status) {
+		r := &s.Table[0]
+		r.Store.Lost = 1200
+		r.DoubleEntries = 345
+		r.Refused = 12
+		r.Store.Oversold = 678
+		r.Missed = 11
+	}))
+	s.resize(100, 24)
+	view := stylePattern.ReplaceAllString(s.view(), "")
+	if !hasInOrder(view, "CONTENTION: press n 1200 lost, 345 overlaps, 11 ticks missed") {
+		t.Errorf("the results or the tip are missing:\n%s", view)
+	}
+}

@@ -30,19 +30,34 @@ func (v *View) Panel(sc *screen.Context) screen.Panel {
 		own.Layout.Width = w
 		own.Layout.Boxed = false
 		if !sc.Layout.Boxed { // a panel that took all free lines would move with each row above it
-			h = min(h, max(sc.Layout.Below-1+sc.SpareLines, v.explanationPanel(own, true).least))
+			whole := v.explanationPanel(own, optionalLines{watch: true, results: true})
+			h = min(h, max(sc.Layout.Below-1+sc.SpareLines, whole.least))
 		}
 		return v.explanationLines(own, h)
 	}}
 }
 
-// explanationLines fills h lines. Where they are few, the results give way first.
+// explanationForms are the forms of the explanation, the best first. Results give way, unless they show damage.
+func (v *View) explanationForms() []optionalLines {
+	whole := optionalLines{watch: true, results: true}
+	withoutResults := optionalLines{watch: true}
+	t := &v.shown.result
+	switch {
+	case v.InSale(): // its results are on its own screen
+		return []optionalLines{withoutResults}
+	case len(t.Broken) > 0 || t.Store.Lost > 0 || t.DoubleEntries > 0:
+		return []optionalLines{whole, {results: true}, withoutResults}
+	}
+	return []optionalLines{whole, withoutResults}
+}
+
+// explanationLines fills h lines.
 func (v *View) explanationLines(sc *screen.Context, h int) []string {
 	if !v.Known {
 		return []string{sc.MessageLine(sc.Dim, starting)}
 	}
-	for _, withResults := range []bool{!v.InSale(), false} { // those of a sale are on its own screen
-		p := v.explanationPanel(sc, withResults)
+	for _, form := range v.explanationForms() {
+		p := v.explanationPanel(sc, form)
 		if p.least <= h {
 			lines, _ := p.draw(h)
 			return lines

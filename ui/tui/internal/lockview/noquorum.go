@@ -10,7 +10,7 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// The row of a lock without a quorum. As in the demo, it has the holder and the TTL of a hold that may
+// The row of a lock without a quorum. It has the holder and the TTL of a hold that may
 // still be running, and otherwise says once why there is none. What cannot be known is left blank.
 
 const noQuorum text.Safe = "no quorum"
