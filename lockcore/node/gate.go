@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"time"
@@ -30,10 +31,12 @@ type gate struct {
 
 // setup is an accepted connection that has not yet carried a request. It has one owner at a time.
 type setup struct {
-	raw, conn net.Conn // without and with TLS
-	accepted  time.Time
-	expires   time.Time
-	keep      func() bool // stops the expiry of a spare, and reports whether that was in time
+	raw, conn  net.Conn // without and with TLS
+	generation int64    // see [demotion]
+	accepted   time.Time
+	asked      time.Time // when the handshake began, or the last command of the login was sent
+	expires    time.Time
+	keep       func() bool // stops the expiry of a spare, and reports whether that was in time
 }
 
 func newGate(n *Node) *gate {
@@ -86,7 +89,7 @@ func (g *gate) connect(ctx context.Context, c connector) (net.Conn, error) {
 			if own == nil && changed.failure != nil {
 				return nil, changed.failure
 			}
-		case <-time.After(wait):
+		case <-time.After(min(wait, dialEvery)): // a lease may begin meanwhile, or the server stop counting as busy
 		case <-g.life.Done():
 			return nil, g.whyEnded()
 		case <-ctx.Done():
@@ -125,6 +128,7 @@ func (g *gate) begin(ctx context.Context, c connector) (*ownHandshake, error) {
 	if g.life.Err() != nil {
 		return nil, g.whyEnded()
 	}
+	generation := g.generation()
 	raw, err := c.dial(ctx)
 	if err != nil {
 		g.pace.noteTrouble(err)
@@ -135,7 +139,8 @@ func (g *gate) begin(ctx context.Context, c connector) (*ownHandshake, error) {
 		return nil, &StageError{Dial, ctx.Err()}
 	}
 
-	s := &setup{raw: raw, accepted: time.Now(), expires: time.Now().Add(g.limit)}
+	now := time.Now()
+	s := &setup{raw: raw, generation: generation, accepted: now, asked: now, expires: now.Add(g.limit)}
 	if len(g.spares) > 0 || !g.pace.admit(ctx, s) {
 		_ = raw.Close()
 		return nil, nil
@@ -226,8 +231,13 @@ func (g *gate) takeSpare() *setup {
 	for {
 		select {
 		case s := <-g.spares:
-			if s.keep() && isOpenAndQuiet(s.conn) {
+			switch {
+			case !s.keep():
+			case s.generation != g.generation(): // it may lead to the former primary
+			case isOpenAndQuiet(s.conn):
 				return s
+			default:
+				g.pace.noteTrouble(io.EOF)
 			}
 			_ = s.raw.Close()
 		default:
@@ -235,6 +245,8 @@ func (g *gate) takeSpare() *setup {
 		}
 	}
 }
+
+func (g *gate) generation() int64 { return g.pace.node.endpoint.demotion.generation.Load() }
 
 // isOpenAndQuiet has to read, since the session tickets of TLS 1.3 look like data on the socket.
 func isOpenAndQuiet(conn net.Conn) bool {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -54,6 +55,8 @@ func (s *echoServer) reply(words []string) string {
 		return fmt.Sprintf("*2\r\n$9\r\n127.0.0.1\r\n$1\r\n%d\r\n", s.primaryPort.Load())
 	case words[0] == "hello", words[0] == "sentinel":
 		return "*0\r\n"
+	case words[0] == "set":
+		return "-READONLY You can't write against a read only replica.\r\n"
 	case words[0] == "subscribe":
 		return "*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n"
 	}
@@ -139,6 +142,36 @@ func (s *tlsScene) outage(then tlstest.Conduct) {
 	s.Set(tlstest.Conduct{Refuses: true})
 	_ = s.echo()
 	s.Set(then)
+}
+
+// dial makes a connection outside the pool, as the watch does. It is nil if that takes longer than limit.
+func (s *tlsScene) dial(limit time.Duration) net.Conn {
+	ctx, cancel := context.WithTimeout(s.t.Context(), limit)
+	defer cancel()
+	conn, err := s.node.Client().(*redis.Client).Options().Dialer(ctx, "tcp", "127.0.0.1:1")
+	if err != nil {
+		return nil
+	}
+	return conn
+}
+
+func (s *tlsScene) wantDial(when string, limit time.Duration) {
+	s.t.Helper()
+	conn := s.dial(limit)
+	if conn == nil {
+		s.t.Errorf("%s: no connection within %v", when, limit)
+		return
+	}
+	_ = conn.Close()
+}
+
+// wantUrgency checks that a holder waits only a second for a connection on which the proxy stays silent.
+func (s *tlsScene) wantUrgency() {
+	s.t.Helper()
+	s.node.AddLeases(1)
+	s.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
+	time.AfterFunc(200*time.Millisecond, func() { s.Set(tlstest.Conduct{}) })
+	s.wantDial("beside a silent connection", 1100*time.Millisecond)
 }
 
 func (s *tlsScene) wantHandshakes(want int) {
@@ -320,6 +353,76 @@ func TestALeaseGetsANewHandshakeEachSecondBesideTheSilentOnes(t *testing.T) {
 			s.wantOpen("after their limit", 1)
 		})
 	}
+}
+
+// The server is slow once, and then closes a connection, as in a restart. Its proxy stays silent on the next one.
+func TestAWaitingHolderStopsSparingAServerThatHangsUp(t *testing.T) {
+	for stage, commands := range map[string][]string{"in the login": {"ping"}, "later": {"get", "ping"}} {
+		playTLS(t, func(s *tlsScene) {
+			s.server.before = func(command string) {
+				if command == "ping" {
+					runtime.Goexit()
+				}
+			}
+			s.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+			first := s.dial(2 * time.Second)
+			defer first.Close()
+			s.node.AddLeases(1)
+			s.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
+			time.Sleep(100 * time.Millisecond)
+			time.AfterFunc(200*time.Millisecond, func() {
+				s.Set(tlstest.Conduct{})
+				for _, command := range commands {
+					_, _ = fmt.Fprintf(first, "*1\r\n$%d\r\n%s\r\n", len(command), command)
+					_, _ = first.Read(make([]byte, 100))
+				}
+			})
+			s.wantDial("after a hang-up "+stage, 1100*time.Millisecond)
+		})
+	}
+}
+
+func TestAHolderStopsSparingAServerThatHasClosedASpare(t *testing.T) {
+	playTLS(t, func(s *tlsScene) {
+		s.Proxy = tlstest.New(s.t, func(context.Context) (net.Conn, error) { return nil, io.EOF })
+		s.open("rediss://127.0.0.1:1", s.Dial, s.Client)
+		s.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+		s.dial(time.Second)
+		time.Sleep(time.Second)
+		s.wantUrgency()
+	})
+}
+
+// Each reply takes one round trip, but the request ends during the login, whose last reply comes 1.2 s after the accept.
+func TestADistantServerDoesNotCountAsBusy(t *testing.T) {
+	playTLS(t, func(s *tlsScene) {
+		s.Set(tlstest.Conduct{RoundTrip: 300 * time.Millisecond})
+		ctx, cancel := context.WithTimeout(s.t.Context(), 1300*time.Millisecond)
+		defer cancel()
+		if s.node.Ping(ctx) == nil || s.echo() != nil {
+			s.t.Error("the first request did not fail, or the second did")
+		}
+		s.wantHandshakes(1)
+		s.wantUrgency()
+	})
+}
+
+func TestASpareIsNotUsedAfterADemotion(t *testing.T) {
+	playTLS(t, func(s *tlsScene) {
+		_ = s.echo()
+		s.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+		s.dial(time.Second)
+		time.Sleep(time.Second)
+		s.wantOpen("with a spare", 2)
+
+		s.Set(tlstest.Conduct{})
+		err := s.node.Client().Set(s.t.Context(), "k", "v", 0).Err()
+		if node.Classify(err) != node.Replica || s.echo() != nil {
+			s.t.Errorf("the write returned %v, or the next request failed", err)
+		}
+		s.wantHandshakes(3)
+		s.wantOpen("on the new primary", 1)
+	})
 }
 
 func TestWithoutALeaseASilentServerGetsFewHandshakes(t *testing.T) {

@@ -53,6 +53,7 @@ func (c *newConn) Write(b []byte) (int, error) {
 		return 0, net.ErrClosed
 	case isInLogin && time.Now().Before(c.setup.expires) && isLoginCommand(b):
 		c.state = connAwaitsLogin
+		c.setup.asked = time.Now()
 	case c.state != connServing:
 		c.state = connAwaitsFirst
 	}
@@ -89,6 +90,8 @@ func (c *newConn) Read(b []byte) (int, error) {
 		c.gate.pace.noteServed()
 	case c.state == connAwaitsFirst && hasTimedOut:
 		c.gate.pace.noteWasted()
+	case c.state != connGone && err != nil && !hasTimedOut:
+		c.gate.pace.noteTrouble(err)
 	}
 	return n, err
 }

@@ -18,7 +18,7 @@ const (
 	// The pause after a timeout doubles between these two, and is up to half shorter by chance.
 	firstTimeoutPause   = 250 * time.Millisecond
 	longestTimeoutPause = 4 * time.Second
-	// busyTime is how long a server counts as busy after it has taken more than urgentHold for a connection.
+	// busyTime is how long a server counts as busy after it has taken more than urgentHold for one reply.
 	busyTime = 10 * time.Second
 )
 
@@ -87,7 +87,7 @@ func (p *pace) noteReply(s *setup) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.stage = Hello
-	if time.Since(s.accepted) > urgentHold {
+	if time.Since(s.asked) > urgentHold { // a whole login takes that long at a distance, however idle the server is
 		p.heldFrom = time.Now()
 		p.busyUntil = time.Now().Add(busyTime)
 		p.yieldIfBusy()
