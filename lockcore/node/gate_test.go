@@ -476,6 +476,26 @@ func TestThePauseAfterATimeoutDoublesUntilAReply(t *testing.T) {
 	})
 }
 
+// During a pause no connection is open, so the holder would not notice an empty restart.
+func TestAHolderPausesForAtMostASecondOnABusyServer(t *testing.T) {
+	playTLS(t, func(s *tlsScene) {
+		const handshake, timeout = 1500 * time.Millisecond, time.Second
+		s.node.AddLeases(1)
+		s.Set(tlstest.Conduct{BeforeTLS: handshake})
+		s.server.before = func(command string) {
+			if command == "echo" {
+				time.Sleep(3 * time.Second)
+			}
+		}
+		s.retry(time.Minute)
+		for _, gap := range s.gaps() {
+			if gap > handshake+timeout+1200*time.Millisecond {
+				s.t.Errorf("%v between two handshakes", gap)
+			}
+		}
+	})
+}
+
 func TestRefusedAndDroppedDialsCauseNoPause(t *testing.T) {
 	for _, outage := range []tlstest.Conduct{{Refuses: true}, {RoundTrip: tlstest.Never}} {
 		playTLS(t, func(s *tlsScene) {

@@ -248,7 +248,10 @@ func (p *pace) lengthenPause() {
 		return
 	}
 	longest := longestTimeoutPause
-	if p.isBusy() && !p.node.hasLeases() {
+	switch {
+	case p.node.hasLeases():
+		longest = urgentHold // no connection is open meanwhile, whose end would show a restart
+	case p.isBusy():
 		longest = busyTime // so that even a server with far too many clients recovers
 	}
 	p.pause = min(max(2*p.pause, firstTimeoutPause), longest)
