@@ -84,8 +84,32 @@ func TestAGuardOfAListCountsTheFreeConnectionsOfTheFullestNode(t *testing.T) {
 		ctx, end := context.WithCancel(t.Context())
 		defer end()
 		free := i.Guard(ctx, keys...).FreeConnections
-		return free.Known == isReported && (free.Value > 0) == isReported && free.Value < maxClients
+		next := i.Guard(ctx).FreeConnections // only this count includes the connections of that guard
+		isCounted := free.Known == isReported && next.Known == isReported && (next.Value > 0) == isReported
+		return isCounted && free.Value < maxClients && next.Value < maxClients-MaxGuarded
 	})
+}
+
+func TestAGuardLeavesAFullServerHalfOfItsFreeConnections(t *testing.T) {
+	t.Parallel()
+	const maxClients = 14
+	f, i := hand(t, lab.Process, 1)
+	server := f.clients[0]
+	if err := server.Do(t.Context(), "config", "set", "maxclients", maxClients).Err(); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(server.Info(t.Context(), "clients").Val(), "maxclients:") {
+		t.Skip("the server does not report its limit")
+	}
+	var keys []string
+	for n := range 2 * MaxGuarded {
+		keys = append(keys, "lock:"+strings.Repeat("a", n))
+	}
+	free := i.Guard(t.Context(), keys...).FreeConnections
+	clients := strings.Count(server.ClientList(t.Context()).Val(), " addr=")
+	if !free.Known || clients < 1+free.Value/2 || maxClients-clients < free.Value/2 {
+		t.Errorf("%+v were free, and now %d of %d are taken", free, clients, maxClients)
+	}
 }
 
 func TestAReleaseEndsTheAgeInAWatch(t *testing.T) {

@@ -38,7 +38,7 @@ const (
 // guardState is where a hold is in the cycle of its guards:
 //
 //	guardAwaited -> guardActive    Watch.GuardBegan
-//	guardActive  -> guardAwaited   Watch.Written, at most maxRestarts times
+//	guardActive  -> guardAwaited   Watch.Written, as long as Watch.mayRestart
 //	guardAwaited -> guardAbsent    the server rejects the first wanted guard
 //
 // A hold can be left out in any state. That is final, and it gets no further guard.
@@ -61,7 +61,10 @@ type guarding struct {
 	// batch is how many keys shared a connection of its last guard, and maxBatch how many may in the
 	// next; 0 for any number.
 	batch, maxBatch int
-	restarts        int
+	// restarts counts those that maxRestarts limits.
+	restarts int
+	// wasGuarded says that the server has accepted a guard of its key before.
+	wasGuarded bool
 	// isAlone says that its first guard is to give it a connection of its own.
 	isAlone bool
 }
@@ -177,7 +180,8 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 		switch why := h.whyUnguarded(w.Conditions, g); {
 		case why == Selected:
 			h.guard = g
-		case why == Unguarded && h.restarts > 0: // a proxy whose server is down seems to reject the guard
+			h.wasGuarded = true
+		case why == Unguarded && h.wasGuarded: // a proxy whose server is down seems to reject the guard
 			h.reason = GuardLost
 		case why == Unguarded && h.need == guardWanted:
 			h.need = guardUnneeded
@@ -238,24 +242,23 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 	}
 
 	for h, change := range again {
-		if change == inspect.ChangeUnknown {
-			w.restart(h, GuardLost, now)
-			continue
-		}
-		// If a read has found a changed token, smaller batches would cost connections and probably find no other.
-		if h.need == guardRequired || !isExplained {
+		why := ChangedInBatch
+		switch {
+		case change == inspect.ChangeUnknown:
+			why = GuardLost
+			h.restarts++
+		case h.need == guardWanted && isExplained:
+			// A read has found a changed token, so smaller batches would cost connections and probably find no other.
+			// Each job ends only once, and those of a busy application must not use up the restarts of dead locks.
+		default:
 			h.maxBatch = (h.batch + 1) / 2
+			h.restarts++
 		}
-		w.restart(h, ChangedInBatch, now)
-	}
-}
 
-// restart makes a hold await another guard, or else leaves it out for a reason.
-func (w *Watch) restart(h *watched, why Reason, now time.Time) {
-	if !w.mayRestart(h, now) {
-		h.reason = why
-		return
+		if w.mayRestart(h, now) {
+			h.since = now
+		} else {
+			h.reason = why
+		}
 	}
-	h.restarts++
-	h.since = now
 }

@@ -135,6 +135,39 @@ func TestALostConnectionCostsAHoldItsAge(t *testing.T) {
 	}
 }
 
+func TestJobsThatEndDoNotUseUpTheRestartsOfADeadLock(t *testing.T) {
+	const jobs = 3 * maxRestarts
+	w := Watch{Conditions: byAge}
+	dead := stored{key: "dead", token: unique}.read(start)
+	w.Add(dead, nil, start, false, true)
+	for n := range jobs {
+		w.Add(stored{key: fmt.Sprint(n), token: unique}.read(start), nil, start, false, true)
+	}
+	w.GuardBegan(nil, start) // it only counts the connections
+
+	at := start
+	for n := range jobs {
+		changes := make(map[string]inspect.Change)
+		for _, key := range w.KeysToGuard() {
+			changes[key] = inspect.ChangeInBatch
+		}
+		g := guardOf(judge.Watching, w.KeysToGuard()...)
+		w.GuardBegan(g, at)
+		at = at.Add(time.Second)
+		w.Read([]*inspect.Lock{stored{key: fmt.Sprint(n), token: otherUnique}.read(at)}, at)
+		w.Written(g, changes, at)
+	}
+	w.GuardBegan(guardOf(judge.Watching, "dead"), at)
+	end := at.Add(time.Minute)
+	if !w.End().Equal(end) {
+		t.Fatalf("it is watched until %v, and has the reason %d", w.End(), reasonOf(&w, "dead"))
+	}
+	w.Read([]*inspect.Lock{dead}, end)
+	if reasonOf(&w, "dead") != Selected {
+		t.Errorf("reason %d", reasonOf(&w, "dead"))
+	}
+}
+
 func TestAUniqueTokenGoesWithoutAGuardOnlyIfTheServerHasNone(t *testing.T) {
 	for name, c := range map[string]struct {
 		guards []judge.WatchState // each is lost, except the last

@@ -57,5 +57,5 @@ func (w *Watch) mayRestart(h *watched, now time.Time) bool {
 	if h.youth == KnownYoung && awake.Sub(w.began) > max(minYoungRestartTime, w.Conditions.HeldFor/4) {
 		return false
 	}
-	return h.restarts < maxRestarts && awake.Before(w.lastRestart)
+	return h.restarts <= maxRestarts && awake.Before(w.lastRestart)
 }
