@@ -41,7 +41,7 @@ func TestAMisplacedKeyIsRejectedOnlyIfItWouldChangeTheRun(t *testing.T) {
 		{name: "below limits, overridden", file: prod + limits + "db = 1\n", args: "--profile prod --db 2"},
 		{name: "below limits, for other nodes", file: useProd + prod + limits + "db = 1\n", args: "--node redis://h"},
 		{name: "below limits of another profile", file: test + prod + limits + "db = 1\n", args: "--profile test"},
-		{name: "nodes that would keep a login from --node", file: useProd + limits + "nodes = ['redis://prod']\n", args: "--node redis://h", refusal: ":4: nodes"},
+		{name: "nodes beside --node", file: useProd + limits + "nodes = ['redis://prod']\n", args: "--node redis://h", refusal: ":4: nodes"},
 
 		{name: "above the profiles", file: "read_only = true\n" + prod, args: "--profile prod", refusal: ":1: read_only " + toAProfile},
 		{name: "above the profiles, overridden", file: "read_only = true\n" + prod, env: "DLOCK_READ_ONLY=1"},
