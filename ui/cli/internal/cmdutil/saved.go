@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect"
@@ -95,7 +96,7 @@ func (i *savedInspector) Stream(
 
 	var ended error
 	err := i.snapshot.Each(func(l *inspect.Lock) error {
-		if MatchesGlobs(i.match, l.ID.Key) {
+		if MatchesGlobs(i.match, l.ID.Key) || mayMatchMasked(i.match, l.ID.Key) {
 			if len(i.match) > 0 {
 				l.OnlyFound = false
 			}
@@ -111,6 +112,20 @@ func (i *savedInspector) Stream(
 		return s, cmp.Or(ended, openError(i.file, err))
 	}
 	return s, emit(s.At, lot)
+}
+
+// mayMatchMasked reports whether a glob may match the key that a file has only in its masked form. A check must not
+// pass because it names the very part that is masked.
+func mayMatchMasked(globs []string, masked string) bool {
+	plain, isMasked := dialect.BeforeMask(masked)
+	return isMasked && slices.ContainsFunc(globs, func(glob string) bool {
+		if key, isKey := dialect.GlobName(glob); isKey {
+			return dialect.MaskName(key) == masked
+		}
+		beginning, _, _ := strings.Cut(glob, "*")
+		plainOfGlob, reachesMask := dialect.BeforeMask(dialect.MaskName(beginning))
+		return reachesMask && plainOfGlob == plain
+	})
 }
 
 // openError returns the command's error for a file that cannot be opened, nil for nil.
