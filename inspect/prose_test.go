@@ -13,7 +13,7 @@ import (
 
 // Package judge returns typed values, and text is written from them. Only these files, which
 // read the sentences of stored files, take that text apart.
-var storedTextFiles = []string{"inspect/judge/eventtext.go", "inspect/judge/findingtext.go"}
+var storedTextFiles = []string{"inspect/judge/event_text.go", "inspect/judge/finding_stored_text.go"}
 
 // otherText has the files and folders whose fields of these names are a server's reply or a user's input.
 var otherText = []string{"lockcore/", "ui/internal/draw/textfield.go"}
@@ -23,7 +23,7 @@ var proseAllowed = map[string]int{
 	// A server's reply.
 	"inspect/dialect/gocraft.go":         1,
 	"inspect/dialect/release.go":         1,
-	"inspect/judge/execution.go":         1,
+	"inspect/judge/release_execution.go": 1,
 	"inspect/internal/poll/member.go":    1,
 	"inspect/internal/redis/release.go":  1,
 	"inspect/internal/redis/probe.go":    1,

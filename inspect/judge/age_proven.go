@@ -34,7 +34,7 @@ type ProvenAge struct {
 
 // ProvenAge is the part of [Lock.Age] that a release may rely on. Pass the time of the read.
 //
-// It needs a source that startbounds.go calls proof, and a sign that the hold is still the one that was seen then. On
+// It needs a source that age_bounds.go calls proof, and a sign that the hold is still the one that was seen then. On
 // Redis that is the watch of a release, or else an unchanged expiry, unless the next hold may have that too.
 //
 // The time of a grant says nothing about renewals, so it counts only if the next one would be due during a release.

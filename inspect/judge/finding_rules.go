@@ -22,8 +22,8 @@ var declaredDataRule = rule{evidence.FindingDeclaredData, Low, (*Case).declaredD
 	say("This key matches the data setting, so dlock release and the live view do not release it."), say(removeDataGlob)}
 
 // rules has all findings about a lock that still exists. Conditions and sentences of
-// more than a line are in findingstate.go and findingttl.go, findings about nodes
-// in nodefindings.go.
+// more than a line are in finding_state.go and finding_ttl.go, findings about nodes
+// in node_findings.go.
 var rules = []rule{
 	// Whether the key is a lock at all.
 	{evidence.FindingPerhaps, Low, (*Case).seemsRecord, (*Case).recordText, say(teach)},

@@ -8,7 +8,7 @@ import (
 )
 
 // A snapshot is for a user who can read the servers anyway. This file keeps from others the hashes that they
-// could guess, and maskednames.go all that is not plain text.
+// could guess, and mask_names.go all that is not plain text.
 
 // WithoutGuessableHashes returns the snapshot with [dialect.HideHashes] applied to each key that has had a masked value
 // which is short enough to guess.

@@ -13,8 +13,8 @@ import (
 )
 
 // TestAWeekOfAlarms watches locks for days of simulated time, since a rule that learns can be wrong long after what it
-// has learned. This file has each life and what is expected of it. week_lives_test.go builds the lives, and
-// week_watcher_test.go polls and traces them.
+// has learned. This file has each life and what is expected of it. scenario_week_lives_test.go builds the lives, and
+// scenario_week_watcher_test.go polls and traces them.
 
 // weekRow is one life. No healthy hold may raise an alarm, each faulty one must have its alarm in time, and each
 // healthy hold of over two hours must seem a leader's.

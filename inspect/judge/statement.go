@@ -13,8 +13,8 @@ import (
 	"dlock/inspect/internal/holds"
 )
 
-// This file says which of the user's statements applies to a key. statedhold.go has what follows for a hold, and
-// leaders.go for a missing leader.
+// This file says which of the user's statements applies to a key. statement_hold.go has what follows for a hold, and
+// statement_leader.go for a missing leader.
 
 // AnyLength is the [Statement.MaxHold] of locks for which a hold of any length is normal.
 const AnyLength = holds.AnyLength

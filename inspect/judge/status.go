@@ -91,7 +91,7 @@ type statusRule struct {
 	when    func(*Lock) bool // nil for always
 }
 
-// ofCopies is the row of a verdict on copies, which has its rules in copyverdict.go.
+// ofCopies is the row of a verdict on copies, which has its rules in status_copies.go.
 func ofCopies(v CopyVerdict) statusRule { return statusRule{Status: v.Status(), problem: true} }
 
 // statusRules has one row for each status, the worst first. The first row that applies wins.

@@ -87,7 +87,7 @@ type holder struct {
 type nodeTrack struct {
 	presence    evidence.Presence
 	never, torn bool
-	outlived    bool // the hold of this copy has ended elsewhere; see hiddencopy.go
+	outlived    bool // the hold of this copy has ended elsewhere; see vote_hidden_copy.go
 	ttl         time.Duration
 	asked       *evidence.Trip
 	reading     *evidence.Reading

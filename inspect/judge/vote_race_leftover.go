@@ -98,7 +98,7 @@ func (c *Case) trackQuorums() {
 	if tr.holder.held && !keepsQuorum && next.ended[0].token != tr.holder.token {
 		next.ended = [2]endedQuorum{{tr.holder.token, c.now}, next.ended[0]}
 	}
-	if tr.turnover.hot() { // hot.go decides when the tokens of such a lock have lasted
+	if tr.turnover.hot() { // lock_hot.go decides when the tokens of such a lock have lasted
 		next.ended[0].at = time.Time{}
 		next.ended[1].at = time.Time{}
 	}

@@ -130,9 +130,9 @@ func TestNoFindingIsComparedWithALiteral(t *testing.T) {
 // sectionOf names the section of the page that lists the findings of a source file.
 func sectionOf(file string) string {
 	switch dir, base := path.Dir(file), path.Base(file); {
-	case dir == "inspect/internal/ensemble", dir == "inspect/internal/recipe", dir == "inspect/internal/sqlstore", file == "inspect/judge/otherstores.go":
+	case dir == "inspect/internal/ensemble", dir == "inspect/internal/recipe", dir == "inspect/internal/sqlstore", file == "inspect/judge/store_non_redis.go":
 		return "other stores"
-	case dir == "ui/cli/internal/doctorcmd", dir == "inspect/judge" && (strings.HasPrefix(base, "node") || base == "margin.go"):
+	case dir == "ui/cli/internal/doctorcmd", dir == "inspect/judge" && strings.HasPrefix(base, "node_"):
 		return "redis nodes"
 	case dir == "inspect/judge":
 		return "redis locks"
