@@ -228,12 +228,3 @@ func (c *Case) renewsLikeALeader() bool {
 	oldAndRenewed := l.Has(Stuck) && !s.Shared && s.Renewing()
 	return oldAndRenewed && !s.Overdue && !l.queuesJobs()
 }
-
-// blocks is [Lock.blocks] before the lock has its findings.
-func (c *Case) blocks() bool { return c.lock.Blocking() && !c.renewsLikeALeader() }
-
-// blocks is [Lock.Blocking], except for a leader with a standby. It includes waiters that have just left.
-func (l *Lock) blocks() bool {
-	hasWaiters := l.Waiters.Value > 0 || l.hasKeptWaiters()
-	return hasWaiters && l.blocksAnyWaiter() && !l.Renewing()
-}

@@ -3,51 +3,13 @@ package judge
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
-	"dlock/inspect/dialect"
 	"dlock/inspect/internal/holds"
 )
 
-// This file says whether a lock blocks waiters, and whether its holder still renews it. It uses only the
-// fields of a Lock, so that recordings give the same results and no memory per lock is needed.
-
-// LongWait is the wait time that exceeds normal queueing for a busy lock.
-const LongWait = holds.LongWait
-
-// Blocking reports whether the lock is stuck and has known waiters. If a store other than Redis reports a
-// serious problem with the holder, the lock need not be old.
-func (l *Lock) Blocking() bool {
-	return l.Waiters.Value > 0 && l.blocksAnyWaiter() && !l.isFoundLeader()
-}
-
-// blocksAnyWaiter reports whether a known waiter would make the lock [Lock.Blocking].
-func (l *Lock) blocksAnyWaiter() bool {
-	if l.State != Held || !l.Sure() {
-		return false
-	}
-	// The standbys of a leader wait for its named lock in MySQL for as long as it lives.
-	mayBeLeader := l.isElection() || l.Habits.Store == dialect.MySQL && l.Kind == dialect.Advisory
-	isTooOld := l.Has(Stuck) && (!mayBeLeader || l.Stated != nil)
-	return isTooOld || l.hasStoreFault()
-}
-
-// WaitingSince is when the longest wait for the lock began, by that waiter's clock. It is zero if there are
-// no waiters, or if the library does not record the time.
-func (l *Lock) WaitingSince() (since time.Time) {
-	for i := range l.WaiterList {
-		if at := l.WaiterList[i].Since; !at.IsZero() && (since.IsZero() || at.Before(since)) {
-			since = at
-		}
-	}
-	return since
-}
-
-// LongAwaited reports whether a client is known to have waited for [LongWait].
-func (l *Lock) LongAwaited(now time.Time) bool {
-	return l.Waiters.Value > 0 && l.Demand().LongWait(now) && !l.isElection()
-}
+// This file says whether a lock's holder still renews it. It uses only the fields of a Lock,
+// so that recordings give the same results and no memory per lock is needed.
 
 // Sign is the holder's liveness, judged by its renewals. A live holder is not necessarily making progress.
 type Sign uint8
@@ -112,42 +74,4 @@ func (l *Lock) Silent(now time.Time) bool {
 func (l *Lock) RenewsLate() bool {
 	const late = "node-redlock"
 	return l.Library == late || slices.Contains(l.Candidates, late)
-}
-
-// The filter words for [Lock.Blocking] and [Sign.Silent].
-const (
-	WordBlocking = "blocking"
-	WordSilent   = "silent"
-)
-
-// WordProblem is the filter word for [Status.Problem].
-const WordProblem = "problem"
-
-// Is reports whether the lock matches a filter word: a state, a flag, [WordBlocking], [WordSilent],
-// [WordProblem] or a status. A status matches whether it is confirmed or not; for BLOCKING that word is
-// "blocking?". A [Lock.Hot] lock is not split, partial or unknown, and a muted one is not stuck or silent.
-// Nor is one stuck that is [Lock.OnlyFound] and [Lock.Renewing].
-// "overdue" matches [Lock.Overdue], whatever the status.
-func (l *Lock) Is(word string, now time.Time) bool {
-	switch word {
-	case WordBlocking:
-		return l.Blocking() || l.Status() == Status{Name: StatusBlocking}
-	case WordSilent:
-		return l.Silent(now) && !l.Muted && !l.isSavedLoan()
-	case string(Stuck):
-		return l.Has(Stuck) && !l.Muted && !l.isFoundLeader() && !l.isSavedLoan()
-	case string(StatusLongHeld):
-		return l.Status().Name == StatusLongHeld && !l.isSavedLoan()
-	case WordProblem:
-		return l.Status().Problem()
-	case "blocking?":
-		return l.blocks() || l.Status().Name == StatusBlocking
-	case string(StatusOverdue):
-		return (l.Overdue() || l.stalled()) && !l.Muted
-	case "two-holders", "two-holders?", "lost", "lost?", "deadlock", "deadlock?", "convoy", "leak", "leaked", "chained":
-		return string(l.Status().Name) == strings.TrimSuffix(word, "?")
-	case string(Split), string(Partial), string(Unknown):
-		return string(l.State) == word && !l.Hot()
-	}
-	return string(l.State) == word || l.Has(Flag(word))
 }

@@ -191,17 +191,6 @@ func (l *Lock) overlapTraced() bool {
 	return l.hasFindingAt(High, evidence.FindingOverrun)
 }
 
-// likelyBlocking is false while an earlier holder may rely on the lock: a guess about waiters must not hide
-// that two clients may be in the critical section.
-func (l *Lock) likelyBlocking() bool {
-	stuckWithoutUpkeep := l.Has(Stuck) && !l.Renewing() && !l.lastsWithSession()
-	old := stuckWithoutUpkeep || l.hasStoreFault() || l.Overdue()
-	stalledWithDemand := l.stalled() && l.Demand().Any()
-	awaited := old && l.Demand().Retries() || stalledWithDemand
-	likely := awaited || l.hasFinding(evidence.FindingUnrenewed) || l.extendedByWaiters()
-	return likely && l.hasOwnAlarm()
-}
-
 // hasOwnAlarm is false for a muted lock, and if another lock or a greater danger has the alarm.
 func (l *Lock) hasOwnAlarm() bool { return !l.Muted && !l.chained() && !l.retakenAfterSureLoss() }
 
@@ -215,12 +204,6 @@ func (l *Lock) mayStayForever() bool {
 
 func (l *Lock) hasFindingAt(s Severity, id string) bool {
 	return slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && f.Severity == s })
-}
-
-// surelyBlocking counts a single refused attempt on an overdue lock: a scheduler tries once and skips its run.
-func (l *Lock) surelyBlocking() bool {
-	overdue := l.Overdue() && !l.Muted && l.Demand().Certain()
-	return (l.blocks() || overdue) && !l.chained()
 }
 
 // overdueAlone reports whether the lock is overdue, and no other lock has the alarm for it.

@@ -6,6 +6,25 @@ import (
 	"dlock/inspect/internal/holds"
 )
 
+// LongWait is the wait time that exceeds normal queueing for a busy lock.
+const LongWait = holds.LongWait
+
+// WaitingSince is when the longest wait for the lock began, by that waiter's clock. It is zero if there are
+// no waiters, or if the library does not record the time.
+func (l *Lock) WaitingSince() (since time.Time) {
+	for i := range l.WaiterList {
+		if at := l.WaiterList[i].Since; !at.IsZero() && (since.IsZero() || at.Before(since)) {
+			since = at
+		}
+	}
+	return since
+}
+
+// LongAwaited reports whether a client is known to have waited for [LongWait].
+func (l *Lock) LongAwaited(now time.Time) bool {
+	return l.Waiters.Value > 0 && l.Demand().LongWait(now) && !l.isElection()
+}
+
 // soleWinner returns the client that keeps acquiring the lock while another has waited for long, or "".
 // A long wait alone is no starvation: clients that take fair turns each wait for several holds.
 func (l *Lock) soleWinner(usual holds.Usual, now time.Time) string {
