@@ -66,13 +66,13 @@
 //   - Redlock's four steps: Locker.acquire in acquire.go.
 //   - SET NX PX: script/README.md, which explains the Lua scripts.
 //   - The release, a compare-and-delete: script/own.lua and script/release.lua, sent by release.go
-//     and repeated by releaseretry.go.
-//   - The quorum and the validity: quorum.go. rounds.go collects the replies as they arrive.
-//   - The watchdog: watchdog.go, refill.go, and Lock.extendRound in lock.go.
+//     and repeated by release_retry.go.
+//   - The quorum and the validity: quorum.go. acquire_rounds.go collects the replies as they arrive.
+//   - The watchdog: watchdog.go, watchdog_refill.go, and Lock.extendRound in lock.go.
 //   - Fencing tokens: fencing.go.
-//   - Waiting: queue.go and handoverlistener.go. Retries: retry.go.
-//   - Restarted nodes: quarantine.go, admission.go and recovery.go; single.go for a single server,
-//     and youngprimary.go for a cluster.
+//   - Waiting: queue.go and queue_handover.go. Retries: acquire_retry.go.
+//   - Restarted nodes: quarantine.go, quarantine_admission.go and recovery.go; single.go for a single server,
+//     and cluster_quarantine.go for a cluster.
 //
 // docs/internals/protocol.md explains why each step is safe.
 //

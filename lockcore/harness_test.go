@@ -83,7 +83,7 @@ func (d *deployment) locker(opts ...lockcore.Option) *lockcore.Locker {
 	return l
 }
 
-// onNew spares a test the first 30 s of a cluster. youngprimary_test.go tests those.
+// onNew spares a test the first 30 s of a cluster. cluster_quarantine_test.go tests those.
 func onNew(topology node.Topology) lockcore.Option {
 	if topology == node.Cluster {
 		return trusting

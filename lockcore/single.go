@@ -13,10 +13,10 @@ import (
 // A safeguard here may delay a grant or a handover. Its own failure never fails a renewal or a release.
 // The rest of the lock calls a singleServer at these points:
 //
-//   - checkIn for a new connection, and exec for a pipeline, stop the grants of a restarted server (singlecheckin.go).
-//   - follow and awaitMarking begin, waive and end its quarantine (singlereview.go, singlemargins.go).
-//   - renew and reinstateForRelease put a holder's entry back (singlereinstate.go, singleprimary.go).
-//   - noteHolder and noteWaiter start the watch, by which a Locker notices a restart at once (serverwatch.go).
+//   - checkIn for a new connection, and exec for a pipeline, stop the grants of a restarted server (single_checkin.go).
+//   - follow and awaitMarking begin, waive and end its quarantine (single_review.go, single_margins.go).
+//   - renew and reinstateForRelease put a holder's entry back (single_reinstate.go, single_reinstate_primary.go).
+//   - noteHolder and noteWaiter start the watch, by which a Locker notices a restart at once (single_restartwatch.go).
 //
 // The models single, starting, loading, reinstate and replaced check the rules.
 

@@ -5,7 +5,7 @@
  * arbitrary, so a grant raises the counter by any amount, and a restart sets it to any lower
  * value. The quarantine outlasts a vote, as quarantine.pml shows. With DURABLE the node never
  * loses data, and the waiter relies on the counter alone. With CLAIM a handover gives less than the
- * TTL, and only a reply is a vote (shortlease.go).
+ * TTL, and only a reply is a vote (queue_shortlease.go).
  *
  * A message without the plus sign need not come with a grant. Only a script that has stored the grant
  * marks its message. */

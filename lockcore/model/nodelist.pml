@@ -1,4 +1,4 @@
-/* Node lists (nodelist.go): a client that has all replies does not hold a lock together with a client
+/* Node lists (quorum_nodelist.go): a client that has all replies does not hold a lock together with a client
  * of another list, a Locker's first acquisition is not even granted then, and the leftover of a client
  * with a compatible list keeps nobody out.
  *

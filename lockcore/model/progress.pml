@@ -1,4 +1,4 @@
-/* Progress (admission.go, recovery.go): every quarantine ends in bounded time, and so does doubt.
+/* Progress (quarantine_admission.go, recovery.go): every quarantine ends in bounded time, and so does doubt.
  *
  * Three nodes, which may fail and restart at any time, and one client that calls all of them
  * every CALL ticks. Its calls may be nothing but renewals. A long TTL has been in use, and one

@@ -1,4 +1,4 @@
-/* Quarantine and admission (admission.go): exclusion with mixed TTLs and any number of restarts.
+/* Quarantine and admission (quarantine_admission.go): exclusion with mixed TTLs and any number of restarts.
  *
  * Three nodes, one lease at a time, and a client that admits nodes. Each script call is one
  * step, and may be late or lost, so partitions per client and votes in flight need no state.

@@ -1,4 +1,4 @@
-/* Records of releases (leftover.go) and of evictions (evict.lua): a recovery that trusts them takes no
+/* Records of releases (release_record.go) and of evictions (evict.lua): a recovery that trusts them takes no
  * entry from a valid lease, and does not copy a token back that was evicted from a quorum.
  *
  * Three nodes and one token. Any number of nodes restart with their data, and one at a time without.

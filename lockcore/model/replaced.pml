@@ -1,5 +1,5 @@
-/* A primary restarts without the entry, and its replica may be promoted (reinstate.lua, singleprimary.go): the holder
- * starts no lease on the old primary once the replica has replaced it.
+/* A primary restarts without the entry, and its replica may be promoted (reinstate.lua, single_reinstate_primary.go):
+ * the holder starts no lease on the old primary once the replica has replaced it.
  *
  * The holder has the old primary's address, or asks a sentinel at each connection. It has seen the replica if it may
  * run INFO. A failover begins only while the restarted primary has neither the entry nor its replica, and a client of the

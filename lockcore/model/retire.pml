@@ -1,4 +1,4 @@
-/* Retirement beside handovers and clients without the floor (retire.go): on one node, each grant has
+/* Retirement beside handovers and clients without the floor (fencing_retire.go): on one node, each grant has
  * a larger fencing token than the last. fence.pml has the floors of several nodes.
  *
  * A client's clock is anywhere up to the node's. One client cannot read the floor, and its clock is

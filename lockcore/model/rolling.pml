@@ -1,4 +1,4 @@
-/* Rolling restarts (recovery.go, doubt.go): exclusion with paged scans, placeholders, and any
+/* Rolling restarts (recovery.go, recovery_placeholder.go): exclusion with paged scans, placeholders, and any
  * number of restarts, also during a recovery.
  *
  * Three nodes and two tokens with a long TTL. Any node may restart at any time and be in

@@ -1,4 +1,4 @@
-/* A single server that restarts empty (pauseFor in singlemargins.go): a new client near it is granted no lock while
+/* A single server that restarts empty (pauseFor in single_margins.go): a new client near it is granted no lock while
  * the lease of a distant holder is valid. single.pml has the quarantine that the holder's check-in begins.
  *
  * The holder checks in within RETURN ticks of when the server can be reached. New clients need no time, and each

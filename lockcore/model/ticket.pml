@@ -1,4 +1,4 @@
-/* Progress in the queue (queue.go, retry.go): a waiter that is cut off does not hold up another.
+/* Progress in the queue (queue.go, acquire_retry.go): a waiter that is cut off does not hold up another.
  *
  * Of three nodes one is down, so a healthy waiter needs both of the others. The lock is free. An older waiter
  * hears from at most one node, and its requests may arrive although their replies are lost. If a quorum replies

@@ -109,7 +109,7 @@ if queues then
   remember()
   local window = tonumber(WINDOW)
   redis.call('ZADD', QUEUE, ticket, token)
-  local handed = window < tonumber(TTL) and WINDOW or TTL -- the waiter claims the rest, see shortlease.go
+  local handed = window < tonumber(TTL) and WINDOW or TTL -- the waiter claims the rest, see queue_shortlease.go
   redis.call('HSET', WAIT, token, int(now() + window) .. ' ' .. handed .. (FLOOR and ' 0' or ' ') .. int(wanted) .. ' ' .. LIFE .. ' ' .. CHANNEL)
   keep_waiting(window)
   ahead = redis.call('ZRANK', QUEUE, token)

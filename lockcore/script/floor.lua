@@ -1,5 +1,5 @@
 -- The floor, read once per run: "<floor> 0". It is the largest counter that was retired here (see
--- retire.go). The second number has no meaning, but 0.21.0 reads the floor as 0 without it, so its
+-- fencing_retire.go). The second number has no meaning, but 0.21.0 reads the floor as 0 without it, so its
 -- fencing tokens could decrease.
 --
 -- FLOOR is the last key, behind MARKER if there is one; its name tells the two apart. It is

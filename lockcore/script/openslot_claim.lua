@@ -1,6 +1,6 @@
 -- Claim a free lock for a short time, under a token of the claim's own. The lock's
 -- token takes its place only when the fencing token has been counted, see
--- openslot.go.
+-- cluster_openslot.go.
 --
 -- ARGV[1] the claim's token    ARGV[2] the lock's token    ARGV[3] how long the claim lives, ms
 --

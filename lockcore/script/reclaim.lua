@@ -1,4 +1,4 @@
--- Replace a placeholder (see doubt.go) with the token of a holder that was valid after this node
+-- Replace a placeholder (see recovery_placeholder.go) with the token of a holder that was valid after this node
 -- had reported that placeholder.
 --
 -- KEYS[1] the lock    KEYS[2] its fence companion

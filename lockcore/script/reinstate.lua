@@ -1,4 +1,4 @@
--- Put a valid holder's entry back on a single node that has lost it. See singlereinstate.go.
+-- Put a valid holder's entry back on a single node that has lost it. See single_reinstate.go.
 --
 -- token
 -- fence   the fencing token of the grant

@@ -5,7 +5,7 @@
 -- fence   the largest fencing token of the nodes that have the entry
 -- left    ms that the lease runs at most
 --
--- A placeholder (see doubt.go) replaces another token, and lasts at least as long as that.
+-- A placeholder (see recovery_placeholder.go) replaces another token, and lasts at least as long as that.
 --
 -- Answers 1 if the entry is there, 0 if another token is, or -1 for a foreign value, which
 -- may be anybody's data; nothing is written then.

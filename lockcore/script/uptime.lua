@@ -1,4 +1,4 @@
--- Stands behind votes.lua on a cluster, see youngprimary.go. young is how many ms this primary still grants
+-- Stands behind votes.lua on a cluster, see cluster_quarantine.go. young is how many ms this primary still grants
 -- nothing, 0 without an uptime. INFO counts the starts of seconds, so it may show a second too much.
 local young = 0
 -- Each denied command would be an entry of ACL LOG. Servers before 7.0 cannot tell beforehand.
