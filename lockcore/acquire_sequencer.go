@@ -5,6 +5,9 @@ import "sync"
 // sequencer orders the requests of one acquisition to one node: the next step starts
 // when the last one was answered, or never will be. Without it a release could overtake
 // its own acquire on another connection and leave a key without a holder.
+//
+// So Release may return before its request to a slow node is sent. Sending that at once would need
+// a tombstone on each node beyond the quorum, and a wait for the write even to a node that hangs.
 type sequencer struct {
 	mu    sync.Mutex
 	busy  bool

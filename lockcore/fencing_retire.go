@@ -20,7 +20,8 @@ import (
 // behind. For the same reason Close leaves the counters for a minute. model/fence.pml and retire.pml
 // check that tokens increase.
 
-// recentNames is how many names a Locker uses before it retires the earlier ones.
+// recentNames is how many names a Locker uses before it retires the earlier ones. More would allow
+// for slower clocks, but each name costs a node about 190 bytes until then.
 const recentNames = 1024
 
 // ProbeResource is the lock with which dlock doctor tests the nodes. It protects nothing, so

@@ -27,7 +27,8 @@ func (s *skipState) skips(i int) bool { return s.skipped != nil && s.skipped[i] 
 //
 // The first skip is short, because a new holder puts its entry back soon. A waiter that
 // still skipped the node at the next release would be granted the lock without it, and
-// the node would go to the other waiters, who would skip it in turn.
+// the node would go to the other waiters, who would skip it in turn. That still happens if
+// holds are shorter than shortSkip, or if a slow link or many waiters delay the put-back.
 func (a *attempt) skipGranted() {
 	w := &a.queue
 	w.askAgain = time.Time{}

@@ -63,6 +63,7 @@ func (k *Lock) renewOn(i int, e *entry, attaching bool, done func(answer)) {
 // mayClear reports whether the reply to a release shows a placeholder that the holder may
 // reclaim. Another client may have been granted the lock since the release began. But a node that
 // has lost that client's vote is recovered roundLimit later at the earliest.
+// ReleaseToken does not know whether its token is valid, so it clears no placeholder.
 func (k *Lock) mayClear(a answer) bool {
 	if !a.inDoubt() || k.lastValid.IsZero() {
 		return false

@@ -16,7 +16,12 @@ import (
 // BenchmarkServerInstructions counts the instructions that one acquire and release take on
 // one of several nodes, without the kernel's. Unlike a time, that does not depend on the
 // machine's load. "commands" sends the same keys and arguments to scripts that run the same
-// commands and decide nothing, which is the lower bound for this protocol.
+// commands and decide nothing, which is the lower bound for this protocol. MGET and MSET
+// would lower it for batches, but the documented ACL lacks them, and Redis 6.0 lacks SET … GET.
+//
+// On Redis 7.0, valgrind counts 125,000 for single calls and 67,000 in a batch of 16, against bounds
+// of 113,000 and 55,000. An empty script takes 11,000, each key or argument 1,500, GET 4,000,
+// TIME 7,000 and SET … PX 12,000.
 //
 //	go test ./lockcore -run - -bench ServerInstructions -benchtime 200x
 func BenchmarkServerInstructions(b *testing.B) {
