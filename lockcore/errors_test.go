@@ -1,6 +1,8 @@
 package lockcore
 
 import (
+	"context"
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -15,6 +17,19 @@ func TestANodeInQuarantineHasAnswered(t *testing.T) {
 	} {
 		if got := (&NoQuorumError{Need: 2, Reached: 1, Of: 3, Nodes: nodes}).Error(); !strings.Contains(got, want) {
 			t.Errorf("%s: want %s", got, want)
+		}
+	}
+}
+
+// A waiter that is canceled while it raises the counters has its last refusal joined to the interruption.
+func TestObserversSeeNoOutageInACancellation(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	canceled := interrupted(ctx, "acquisition", &NoQuorumError{Resource: "job"})
+	for _, err := range []error{canceled, joined(&NotAcquiredError{Resource: "job"}, canceled)} {
+		observed := observedError(err)
+		if errors.Is(observed, ErrNoQuorum) || !errors.Is(observed, context.Canceled) {
+			t.Errorf("%v is observed as %v", err, observed)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 //
 //   - checkIn for a new connection, and exec for a pipeline, stop the grants of a restarted server (single_checkin.go).
 //   - follow and awaitMarking begin, waive and end its quarantine (single_review.go, single_margins.go).
-//   - renew and reinstateForRelease put a holder's entry back (single_reinstate.go, single_reinstate_primary.go).
+//   - renew and reinstateForRelease put a holder's entry back (single_reinstate.go).
 //   - noteHolder and noteWaiter start the watch, by which a Locker notices a restart at once (single_restartwatch.go).
 //
 // The models single, starting, loading, reinstate and replaced check the rules.

@@ -17,8 +17,7 @@ const watchAfter = 50 * time.Millisecond
 
 // serverWatch keeps one connection to a single node, which a restart breaks. The Locker then reconnects, and checks in
 // on that connection: the pool may not dial for another second. So an emptied server is quarantined before a new client
-// takes it for a new one, and holders renew at once. The connection also serves single_lossless.go and
-// single_keywatch.go.
+// takes it for a new one, and holders renew at once. The connection also serves provesLossless and single_keywatch.go.
 type serverWatch struct {
 	server *singleServer
 	// once starts the watch, and onceUnwatched its substitute for locks without a watchdog.

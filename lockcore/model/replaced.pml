@@ -1,4 +1,4 @@
-/* A primary restarts without the entry, and its replica may be promoted (reinstate.lua, single_reinstate_primary.go):
+/* A primary restarts without the entry, and its replica may be promoted (reinstate.lua, single_reinstate.go):
  * the holder starts no lease on the old primary once the replica has replaced it.
  *
  * The holder has the old primary's address, or asks a sentinel at each connection. It has seen the replica if it may
