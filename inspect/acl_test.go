@@ -17,7 +17,7 @@ import (
 	"dlock/lockcore/node"
 )
 
-// grants are the ACL lines that docs/reference/acl.md gives a role: what it cannot do
+// grants are the ACL lines that dlock doctor --acl gives a role: what it cannot do
 // without, and what may be added.
 type grants struct {
 	needed   []string
@@ -28,7 +28,7 @@ const aclPassword = "pw-of-the-test"
 
 func grantsFor(t *testing.T, user string) grants {
 	t.Helper()
-	text, err := os.ReadFile("../docs/reference/acl.md")
+	text, err := os.ReadFile("testdata/acl.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func grantsFor(t *testing.T, user string) grants {
 		}
 	}
 	if len(g.needed) == 0 || len(g.optional) == 0 {
-		t.Fatalf("docs/reference/acl.md has no lines for %s", user)
+		t.Fatalf("testdata/acl.txt has no lines for %s", user)
 	}
 	return g
 }
@@ -70,7 +70,7 @@ func as(t *testing.T, user string, urls ...string) []*node.Node {
 }
 
 // A user whom a server permits all channels at first, as Redis 6.2 does, has those of
-// the page in the end and no others.
+// its role in the end and no others.
 func TestLeastUsersHaveTheirOwnChannels(t *testing.T) {
 	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process, Args: []string{"--acl-pubsub-default", "allchannels"}})
 	c := labtest.Client(t, l.Nodes()[0])
@@ -87,7 +87,7 @@ func TestLeastUsersHaveTheirOwnChannels(t *testing.T) {
 				t.Errorf("%s publishes on %s: %v", user, channel, err)
 			}
 		}
-		// What the page says about notifications.
+		// The rules for notifications.
 		permit(t, c, user, "+subscribe", "+unsubscribe", "&__keyspace*")
 	}
 }
@@ -97,7 +97,7 @@ func TestLeastUserLooks(t *testing.T) {
 	g := grantsFor(t, user)
 	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process})
 	c := labtest.Client(t, l.Nodes()[0])
-	// The page gives this rule no line, since older servers refuse the rule.
+	// The role has no line for this rule, since older servers refuse the rule.
 	if c.Do(t.Context(), "hpttl", "none", "fields", 1, "f").Err() == nil {
 		g.optional = append(g.optional, []string{"+hpttl"})
 	}
@@ -299,7 +299,7 @@ func TestLeastUsersOnACluster(t *testing.T) {
 	clusterOnly := func(g grants) []string { return append(slices.Clone(g.needed), "+cluster|slots") }
 	for _, g := range []grants{looks, releases, locks} {
 		if !slices.ContainsFunc(g.optional, func(rules []string) bool { return slices.Equal(rules, []string{"+cluster|slots"}) }) {
-			t.Error("the page does not list what a cluster needs")
+			t.Error("the role lacks what a cluster needs")
 		}
 	}
 	for n, c := range f.clients {

@@ -31,7 +31,7 @@ func TestAnOpenSlotIsFoundAndClosed(t *testing.T) {
 	}
 }
 
-// What the page of permissions lists is enough to lock in an open slot. Who may not
+// What the role lock permits is enough to lock in an open slot. Who may not
 // follow the keys to the other server gets an error that says so.
 func TestLeastUserLocksInAnOpenSlot(t *testing.T) {
 	t.Parallel()

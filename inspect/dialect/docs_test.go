@@ -11,7 +11,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the generated columns of docs/reference/libraries.md")
 
-// The first four columns of the tables of libraries come from the code. The last two are
+// The first four columns of the tables of libraries come from the code. The last one is
 // written on the page, and must exist for every library.
 func TestReferenceOfLibraries(t *testing.T) {
 	const page = "../../docs/reference/libraries.md"
@@ -27,7 +27,7 @@ func TestReferenceOfLibraries(t *testing.T) {
 	for i, line := range lines {
 		cells := strings.Split(line, " | ")
 		name, isRow := strings.CutPrefix(cells[0], "| ")
-		if len(cells) != 6 || !isRow || name == "Library" || name == "---" {
+		if len(cells) != 5 || !isRow || name == "Library" {
 			continue
 		}
 		want := generated[name]
@@ -35,7 +35,7 @@ func TestReferenceOfLibraries(t *testing.T) {
 		switch {
 		case want == nil:
 			t.Errorf("the row of %q is a duplicate, or no library has that name", name)
-		case cells[4] == "" || strings.TrimSpace(cells[5]) == "|":
+		case strings.TrimSpace(cells[4]) == "|":
 			t.Errorf("the row of %s is not complete", name)
 		case !slices.Equal(cells[:4], want):
 			lines[i], stale = strings.Join(append(want, cells[4:]...), " | "), true
@@ -45,7 +45,7 @@ func TestReferenceOfLibraries(t *testing.T) {
 		}
 	}
 	for _, cells := range generated {
-		t.Errorf("add this row to %s:\n%s | DETECTED BY | FORCE-RELEASE |", page, strings.Join(cells, " | "))
+		t.Errorf("add this row to %s:\n%s | FORCE-RELEASE |", page, strings.Join(cells, " | "))
 	}
 	if stale && *update {
 		if err := os.WriteFile(page, []byte(strings.Join(lines, "\n")), 0o644); err != nil {

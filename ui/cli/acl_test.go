@@ -21,24 +21,22 @@ import (
 	"dlock/ui/cli/internal/exit"
 )
 
-// What --acl prints stands in the page of permissions, whose lines are tested on
-// a server: the first line of a role is the page's, whole, and the others are
-// among those that it says may be added.
-func TestACLIsThatOfThePage(t *testing.T) {
+// --acl prints the lines that package inspect tests on servers: a role's first line, and then only its optional ones.
+func TestACLPrintsTheTestedLines(t *testing.T) {
 	roles := complete(t, harness.Invocation{Args: []string{"doctor", "--acl", ""}})
-	page, err := os.ReadFile("../../docs/reference/acl.md")
+	tested, err := os.ReadFile("../../inspect/testdata/acl.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	written := make(map[string][]string) // by user
-	for line := range strings.Lines(string(page)) {
+	for line := range strings.Lines(string(tested)) {
 		line = strings.TrimSpace(line)
 		if words := strings.Fields(line); len(words) > 3 && words[0] == "ACL" && words[1] == "SETUSER" {
 			written[words[2]] = append(written[words[2]], line)
 		}
 	}
 	if len(written) != len(roles) {
-		t.Errorf("the page has %d users, --acl %d", len(written), len(roles))
+		t.Errorf("acl.txt has %d users, --acl %d", len(written), len(roles))
 	}
 	for _, role := range roles {
 		for _, url := range []string{"redis://127.0.0.1:1", "redis+cluster://127.0.0.1:1"} {
@@ -48,12 +46,12 @@ func TestACLIsThatOfThePage(t *testing.T) {
 			lines := strings.Split(strings.TrimSuffix(e.Out, "\n"), "\n")
 			known := written["dlock-"+role]
 			if len(known) == 0 || lines[0] != known[0] {
-				t.Errorf("%s: %q is not in the page", role, lines[0])
+				t.Errorf("%s: %q is not in acl.txt", role, lines[0])
 				continue
 			}
 			for _, line := range lines[1:] {
 				if !slices.Contains(known[1:], line) {
-					t.Errorf("%s: %q is not in the page", role, line)
+					t.Errorf("%s: %q is not in acl.txt", role, line)
 				}
 			}
 			for _, line := range known {

@@ -325,10 +325,10 @@ func TestRealTour(t *testing.T) {
 	}
 }
 
-// The help is short and names every option. The reference names all that there is.
+// The help is short and describes every option. The reference names every fault, mode and scenario.
 func TestDemoHelpAndReference(t *testing.T) {
 	e := harness.Invocation{Args: []string{"help", "demo"}}.Run(t)
-	if n := strings.Count(e.Out, "\n"); n > 45 {
+	if n := strings.Count(e.Out, "\n"); n > 65 {
 		t.Errorf("the help has %d lines", n)
 	}
 	page, err := os.ReadFile("../../docs/reference/demo.md")
@@ -338,10 +338,8 @@ func TestDemoHelpAndReference(t *testing.T) {
 	var names []string
 	c, _, _ := Commands().Find([]string{"demo"})
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if !strings.Contains(e.Out, "--"+f.Name) {
+		if !strings.Contains(e.Out, " --"+f.Name+" ") {
 			t.Errorf("the help lacks --%s", f.Name)
-		} else if !strings.Contains(e.Out, " --"+f.Name+" ") {
-			names = append(names, "--"+f.Name)
 		}
 	})
 	for _, f := range demo.Faults {

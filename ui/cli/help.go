@@ -153,6 +153,21 @@ Other Redis URLs:
   redis+sentinel://H1,H2/M   Sentinel hosts and master name
   redis+cluster://H1,H2      Redis Cluster
 
+The URLs of other tools work too. Their pool and tuning settings are ignored:
+
+  Redis       valkey://, valkeys://, redis+socket://, and redis-sentinel://
+              with ?sentinelMasterId=M or #M. TLS: ssl, ssl_cert_reqs,
+              skip_verify. Database: db, database, virtual_host, dbindex.
+              Unknown parameters are rejected, as is read_only=true.
+  PostgreSQL  a driver's name, as in postgresql+psycopg://. Of several hosts
+              the primary is used, unless target_session_attrs=standby.
+  MySQL       mariadb://, mysql2://, jdbc:mysql://, and ?socket=PATH. TLS:
+              ssl-mode, useSSL, tls, sslaccept. A plain-text password needs
+              verified TLS, or allowCleartextPasswords=true.
+
+A plain URL of a Cluster's server is enough to inspect and release. A database
+other than 0 on a Cluster needs Valkey 9 with cluster-databases.
+
 Repeat --node for independent Redis nodes (Redlock): a lock is then held if
 more than half of the configured nodes have the same token.
 

@@ -11,19 +11,19 @@ import (
 )
 
 func TestReferenceOfKeys(t *testing.T) {
-	const docs, page = "../../docs/", "../../docs/reference/keys.md"
+	const page = "../../docs/reference/keys.md"
 	live := keyEntries(newKeyMap(false, false, false))
 	reftest.Section(t, page, "live view", func(string) string { return keysTable(live) })
 	for _, mode := range []struct {
-		page, section string
-		keys          keyMap
+		section string
+		keys    keyMap
 	}{
-		{"reference/demo.md", "demo", newKeyMap(true, false, false)},
-		{"reference/demo.md", "tour", newKeyMap(false, true, false)},
-		{"reference/keys.md", "replay", newKeyMap(false, false, true)},
+		{"demo", newKeyMap(true, false, false)},
+		{"tour", newKeyMap(false, true, false)},
+		{"replay", newKeyMap(false, false, true)},
 	} {
 		own := slices.DeleteFunc(keyEntries(mode.keys), func(e keyEntry) bool { return slices.Contains(live, e) })
-		reftest.Section(t, docs+mode.page, mode.section, func(string) string { return keysTable(own) })
+		reftest.Section(t, page, mode.section, func(string) string { return keysTable(own) })
 	}
 	reftest.Section(t, page, "commands", func(string) string {
 		var list string

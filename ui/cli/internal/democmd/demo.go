@@ -1,13 +1,10 @@
 package democmd
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"dlock/demo"
 	"dlock/demo/lab"
@@ -59,26 +56,6 @@ docs/reference/demo.md lists the scenes, scenarios, modes and faults.
 With --headless, the exit code is 9 if a mode violated its guarantee.
 
 See docs/install.md.`
-
-// rareOptions are named in one line of the help. The reference and the man page describe them.
-var rareOptions = []string{
-	"etcd", "quarantine", "rate", "record", "record-max", "resources", "seed", "shared-locker", "store", "zookeeper",
-}
-
-// usage is the part of the help that follows its first sentence.
-func usage(c *cobra.Command) error {
-	var common pflag.FlagSet
-	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if !slices.Contains(rareOptions, f.Name) {
-			common.AddFlag(f)
-		}
-	})
-	more := "See docs/reference/demo.md for --" + strings.Join(rareOptions, ", --") +
-		`, and "dlock help options" for -o and the other global options.`
-	_, err := fmt.Fprintf(c.OutOrStderr(), "Usage:\n  %s\n\nExamples:\n%s\n\nOptions:\n%s\n%s\n",
-		c.UseLine(), c.Example, cmdutil.FlagUsages(&common, 80), wrapAt(more, 0))
-	return err
-}
 
 // wrapAt breaks text so that it fits beside a column of a width.
 func wrapAt(s string, column int) text.Safe {
@@ -210,7 +187,6 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter, dlock Pro
 	flags.Var(option.Duration(&opts.duration, defaultHeadless, time.Millisecond), "duration",
 		"with --headless: time per mode")
 	record.Register(c)
-	c.SetUsageFunc(usage)
 	return c
 }
 

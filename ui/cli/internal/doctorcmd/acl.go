@@ -15,7 +15,8 @@ import (
 )
 
 // aclRole is a role and the lines for redis-cli that make a user with the
-// permissions it needs. The lines in docs/reference/acl.md are generated from these.
+// permissions it needs. inspect/testdata/acl.txt is generated from these, for the tests on servers.
+// Each role begins with resetchannels, since Redis 6.2 allows all channels by default.
 type aclRole struct {
 	name  string
 	lines []string
@@ -52,6 +53,7 @@ var inspecting = []string{
 	"+role",
 	"+info",
 	"+client|setname",
+	// SUBSCRIBE makes the server apply its pub/sub buffer limit to the tracking connection.
 	"+client|tracking +wait +subscribe +unsubscribe &__redis__:invalidate",
 	"+psubscribe +punsubscribe " + keyspaceChannels + " " + keyeventChannels,
 	"+select",

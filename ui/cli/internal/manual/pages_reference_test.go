@@ -56,7 +56,7 @@ func hideRepeatedOptions(c *cobra.Command, described map[string]string) string {
 	var links []string
 	for _, name := range []string{"at", "from", "record", "record-max"} {
 		f := c.LocalFlags().Lookup(name)
-		if f == nil || c.Name() == "demo" { // its help describes none of them
+		if f == nil || c.Name() == "demo" { // it comes first, but a reader expects these options under top
 			continue
 		}
 		if first, ok := described[name+f.Usage+f.DefValue]; ok {
