@@ -102,6 +102,8 @@ list_steps() {
   local name
   echo "usage: .ci/run [--fresh] [quick | STEP...]; quick is ${quick[*]}"
   for name in "${steps[@]}"; do printf '  %-10s  %s\n' "$name" "${purpose[$name]}"; done
+  echo
+  sed -n '/^# Downloads/,/^set / s/^# \?//p' .ci/run
 }
 
 main() {
