@@ -1,11 +1,8 @@
 # shellcheck shell=bash
 # The part of .ci/run that runs the Windows build under Wine.
 
-# Starts a new installation of Wine, which ends with the step. Its windows_exec runs a Go program there.
+# Starts a new installation of Wine, which ends with the step.
 start_wine() {
-  windows_exec=$work/windows-exec
-  GOWORK=off go -C .ci build -o "$windows_exec" ./wine
-
   # The variables of other steps require servers that Windows lacks, and the others name folders of Linux.
   unset DISPLAY WAYLAND_DISPLAY "${!DLOCK_REQUIRE_@}" DLOCK_TEST_POSTGRES XDG_CONFIG_HOME XDG_STATE_HOME
   WINEPREFIX=$(mktemp -d -p "$work")
@@ -18,6 +15,7 @@ start_wine() {
     fail "Wine does not start: $(tail -n 5 "$work/wine.log")"
   fi
   provide_random_numbers
+  adapt_standard_library
 }
 
 # Go's runtime needs ProcessPrng, which Wine 8 lacks. This library forwards it to RtlGenRandom.
@@ -29,4 +27,24 @@ provide_random_numbers() {
   x86_64-w64-mingw32-ld --shared --entry 0 -o "$library" "$work/random.o" "$work/random.def"
 }
 
-go_for_windows() { GOOS=windows GOARCH=amd64 go "$@"; }
+# Go's standard library makes two calls that Wine 8 lacks, so an overlay edits them. Go allows that only for a
+# toolchain outside its module cache.
+adapt_standard_library() {
+  local removal sockets
+  # os.RemoveAll falls back to an older call after some statuses, and Wine's STATUS_NOT_IMPLEMENTED is not among them.
+  removal=$(overlay_entry internal/syscall/windows/at_windows.go 's/case STATUS_INVALID_INFO_CLASS,/& NTStatus(0xC0000002),/')
+  # Package net sets two options on each UDP socket, and Wine knows only one.
+  sockets=$(overlay_entry net/fd_windows.go 's/windows.SIO_UDP_NETRESET/syscall.SIO_UDP_CONNRESET/')
+  echo "{\"Replace\": {$removal, $sockets}}" >"$work/overlay.json"
+}
+
+# overlay_entry FILE EDIT makes an edited copy of a file of the standard library, and prints its member of an overlay.
+overlay_entry() {
+  local original copy=$work/${1##*/}
+  original=$(go env GOROOT)/src/$1
+  sed "$2" "$original" >"$copy"
+  if cmp -s "$original" "$copy"; then fail "the edit $2 does not match $original; adapt it in .ci/windows.sh"; fi
+  echo "\"$original\": \"$copy\""
+}
+
+go_for_windows() { GOOS=windows GOARCH=amd64 go "$1" -overlay "$work/overlay.json" "${@:2}"; }
