@@ -29,6 +29,9 @@ var (
 // if the jobs overlap.
 //
 //	go test ./lockcore -run - -bench RollingRestarts -benchtime 20x -timeout 0
+//
+// With up to 10,001 keys of other libraries (-lockcore.foreign), the longest time is 13 s, and 3 of 20 rounds leave
+// the lock blocked. With 200,000 it is 47 s, and all do.
 func BenchmarkRollingRestarts(b *testing.B) {
 	l := labtest.Start(b, lab.Config{Nodes: 3, Kind: lab.Process})
 	addForeignLocks(b, l, *foreignKeys)

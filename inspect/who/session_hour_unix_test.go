@@ -221,6 +221,8 @@ func processTime(t testing.TB) time.Duration {
 
 // BenchmarkAnHourOfTracing reports the CPU time per simulated minute, and the keys that are read in it. Both must
 // stay level. The time includes that of the simulation.
+//
+// On two cores, a minute takes 0.5 to 0.9 s.
 func BenchmarkAnHourOfTracing(b *testing.B) {
 	for b.Loop() {
 		run, from := newSimulatedRun(b), 0

@@ -85,6 +85,8 @@ func plainLocks(since, now time.Time) inspect.Snapshot {
 	return s
 }
 
+// On a real terminal, 40 plain locks that count down take 310 bytes a second at 80x24, and 440 at 120x36.
+// To measure that, run dlock under script -T FILE, and add up the second column of that file.
 func TestAQuietViewSendsLittle(t *testing.T) {
 	t.Parallel()
 	const seconds, most = 12, 2000
