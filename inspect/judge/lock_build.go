@@ -2,6 +2,7 @@ package judge
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -373,5 +374,44 @@ func (c *Case) fillHistory() {
 		if stats := story.stats; stats != (Stats{}) {
 			l.Stats = &stats
 		}
+	}
+}
+
+// holdersFence picks the holder's fencing token from the counters of the nodes that have
+// its entry. A quorum stored that token, but a node that the holder regained has the larger
+// number of a waiter's attempt. So the most frequent counter wins, and of those the smallest.
+func holdersFence(counters []int64) (fence evidence.Maybe[int64]) {
+	most := 0
+	for _, counter := range counters {
+		n := countFunc(counters, func(other int64) bool { return other == counter })
+		if n > most || n == most && counter < fence.Value {
+			most = n
+			fence = evidence.Known(counter)
+		}
+	}
+	return fence
+}
+
+// ClockOffset is the largest [NodeStatus.ClockOffset] among the Redis nodes that store the lock, in whole seconds.
+// Recordings omit it.
+func (l *Lock) ClockOffset() evidence.Maybe[time.Duration] {
+	if !l.hasClockOffset {
+		return evidence.Maybe[time.Duration]{}
+	}
+	return evidence.Known(time.Duration(l.clockOffset) * time.Second)
+}
+
+func (c *Case) fillClockOffset() {
+	l := c.lock
+	for _, b := range c.ballots {
+		offset := b.Node.ClockOffset
+		if !b.Answers || !b.present() || !offset.Known {
+			continue
+		}
+		seconds := int32(min(max(offset.Value/time.Second, math.MinInt32), math.MaxInt32))
+		if !l.hasClockOffset || seconds > l.clockOffset {
+			l.clockOffset = seconds
+		}
+		l.hasClockOffset = true
 	}
 }

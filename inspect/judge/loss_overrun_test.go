@@ -1,11 +1,13 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -192,5 +194,45 @@ func TestAShortIntervalDoesNotHideAnExpiryBetweenSlowPolls(t *testing.T) {
 		if l.Retaken() != want {
 			t.Errorf("last seen with %v left: findings %v", left, l.Findings)
 		}
+	}
+}
+
+func TestALossAfterAnExpiryIsNotBlamedOnRenewals(t *testing.T) {
+	const ttl = 3 * time.Second
+	const thirdToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+	blamesRenewals := func(f Finding) bool { return f.RenewalsStopped }
+	s := newStage(t, 5, Rules{})
+	for range 4 {
+		s.step(all(5, has(firstToken, ttl))...)
+	}
+	s.after(ttl-ttl/10, all(5, has(firstToken, ttl/10))...)
+	second := has(secondToken, time.Hour)
+	l, _ := s.step(all(5, second)...)
+	if !slices.ContainsFunc(l.Findings, blamesRenewals) {
+		t.Fatalf("after the expiry: %v", l.Findings)
+	}
+
+	s.loseQuorum(second)
+	third := has(thirdToken, time.Hour)
+	l, _ = s.step(third, third, third, second, second)
+	if severityOf(l, evidence.FindingRetaken) != High || slices.ContainsFunc(l.Findings, blamesRenewals) {
+		t.Errorf("after the loss: %v", l.Findings)
+	}
+}
+
+func TestAMaskedHolderThatOverranIsNamedByItsHash(t *testing.T) {
+	const token = "7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d"
+	released := Groups{{Pattern: "lock:x", Endings: Endings{Released: 9}}}
+	s := newStage(t, 1, Rules{Mask: true, Memory: &fakeMemory{groups: released}})
+	s.step(free)
+	s.lock.valueForm = opaqueValue
+	for left := 5 * time.Second; left > 0; left -= time.Second {
+		s.step(has(token, left))
+	}
+	l, _ := s.after(2*time.Second, has("77bebbbb-93aa-4c1e-8e0b-55d1c02f0142", time.Minute))
+
+	findings := fmt.Sprint(l.Findings)
+	if !l.Retaken() || !strings.Contains(findings, dialect.Mask(token)) || strings.Contains(findings, token[:8]) {
+		t.Error(findings)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 const plainToken = "7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d"
@@ -118,6 +119,17 @@ func TestALockThatOnlyItsWaitersExtendIsBlocking(t *testing.T) {
 		l = l.WithHeard(Heard{At: now, Holders: []HeardClient{c.holder}, Waiters: []HeardClient{{Certain: true, Count: 1}}})
 		if got := l.Status(); (got == Status{StatusBlocking, true}) != c.want || l.Blocking() {
 			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestAnIdleTimeThatOnlyWritesResetShowsNoWaiters(t *testing.T) {
+	for policy, showsWaiters := range map[string]bool{"noeviction": true, "volatile-lru": true, "volatile-lrm": false, "allkeys-lrm": false} {
+		s := newStage(t, 1, Rules{})
+		s.nodes[0].Eviction = policy
+		l, _ := s.step(polledWith(firstToken, time.Hour))
+		if !l.Idle.Known || (l.Demand().Sight == holds.SightIdleTime) != showsWaiters {
+			t.Errorf("%s: idle %v, %+v", policy, l.Idle, l.Demand())
 		}
 	}
 }
