@@ -39,9 +39,6 @@ func Of(l *inspect.Lock, now time.Time) Description {
 	}
 }
 
-// Headings are the titles of the columns that tables of locks share, in their order.
-var Headings = []text.Safe{"STATE", "LOCK", "HOLDER", "TTL", "VOTES", "AGE", "WAITERS"}
-
 // Format changes how a fact is written, and never which fact is.
 type Format struct {
 	// ASCII keeps marks such as ≥ and … to ASCII.

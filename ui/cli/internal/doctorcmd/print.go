@@ -216,45 +216,47 @@ func summaryOf(found []finding, s inspect.Snapshot) string {
 
 // nodeTable has a row for each node.
 func nodeTable(s inspect.Snapshot) *output.Table {
-	t := &output.Table{Columns: []output.Column{
-		{Title: "NODE"},
-		{Title: "ADDRESS", DropOrder: 2},
-		{Title: "STATE"},
-		{Title: "ROLE", DropOrder: 3},
-		{Title: "VERSION", DropOrder: 1},
-		{Title: "LATENCY", AlignRight: true},
-		{Title: "SKEW", AlignRight: true},
-		{Title: "LOCKS", AlignRight: true},
-		{Title: "ERROR", MinWidth: 12},
-	}}
+	type node = inspect.NodeStatus
+	// Another store lacks a column if none of its nodes has a value.
+	lacks := func(isKnown func(node) bool) bool {
+		return !s.Target.OnRedis() && !slices.ContainsFunc(s.Target.Nodes, isKnown)
+	}
 	word := func(s string) text.Safe { return cmp.Or(text.CleanMax(s, 300), "?") }
-	for _, n := range s.Target.Nodes {
-		st := output.Plain
-		problem := cmp.Or(text.CleanMax(n.Error, 300), "-")
-		if n.State != inspect.NodeUp {
-			st = output.Warning
-		}
-		t.Rows = append(t.Rows, []output.Cell{
-			{Text: text.Clean(n.Name), Style: output.Plain},
-			{Text: text.Clean(n.Addr), Style: output.Faint},
-			{Text: text.Clean(string(n.State)), Style: st},
-			{Text: word(words.Role(n.Role)), Style: output.Plain},
-			{Text: word(n.Version), Style: output.Plain},
-			{Text: output.OrUnknown(n.RTT, text.Latency), Style: output.Plain},
-			{Text: words.Offset(n.ClockOffset), Style: output.Plain},
-			{Text: output.OrUnknown(n.Locks, words.Number), Style: output.Plain},
-			{Text: problem, Style: output.Faint},
-		})
-	}
+	return output.NewTable(s.Target.Nodes, []output.ColumnOf[node]{
+		{Title: "NODE", Cell: output.Plain.Cells(func(n node) text.Safe { return text.Clean(n.Name) })},
+		{Title: "ADDRESS", DropOrder: 2, Cell: output.Faint.Cells(func(n node) text.Safe { return text.Clean(n.Addr) })},
+		{Title: "STATE", Cell: stateCell},
+		{
+			Title: "ROLE", DropOrder: 3, Hide: lacks(func(n node) bool { return n.Role != "" }),
+			Cell: output.Plain.Cells(func(n node) text.Safe { return word(words.Role(n.Role)) }),
+		},
+		{
+			Title: "VERSION", DropOrder: 1, Hide: lacks(func(n node) bool { return n.Version != "" }),
+			Cell: output.Plain.Cells(func(n node) text.Safe { return word(n.Version) }),
+		},
+		{
+			Title: "LATENCY", AlignRight: true,
+			Cell: output.Plain.Cells(func(n node) text.Safe { return output.OrUnknown(n.RTT, text.Latency) }),
+		},
+		{
+			Title: "SKEW", AlignRight: true, Hide: lacks(func(n node) bool { return n.ClockOffset.Known }),
+			Cell: output.Plain.Cells(func(n node) text.Safe { return words.Offset(n.ClockOffset) }),
+		},
+		{
+			Title: "LOCKS", AlignRight: true,
+			Cell: output.Plain.Cells(func(n node) text.Safe { return output.OrUnknown(n.Locks, words.Number) }),
+		},
+		{
+			Title: "ERROR", MinWidth: 12,
+			Cell: output.Faint.Cells(func(n node) text.Safe { return cmp.Or(text.CleanMax(n.Error, 300), "-") }),
+		},
+	})
+}
 
-	for title, known := range map[text.Safe]func(inspect.NodeStatus) bool{
-		"ROLE":    func(n inspect.NodeStatus) bool { return n.Role != "" },
-		"VERSION": func(n inspect.NodeStatus) bool { return n.Version != "" },
-		"SKEW":    func(n inspect.NodeStatus) bool { return n.ClockOffset.Known },
-	} {
-		if !s.Target.OnRedis() && !slices.ContainsFunc(s.Target.Nodes, known) {
-			t.DropColumn(title)
-		}
+func stateCell(n inspect.NodeStatus) output.Cell {
+	c := output.Cell{Text: text.Clean(string(n.State))}
+	if n.State != inspect.NodeUp {
+		c.Style = output.Warning
 	}
-	return t
+	return c
 }

@@ -2,7 +2,6 @@ package output
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,34 +20,37 @@ type lockRow struct {
 	lockdesc.Description
 }
 
-type lockColumn struct {
-	Column
-	cell func(*lockRow) Cell
-}
+type lockColumn = ColumnOf[*lockRow]
 
-func firstColumns(o Options) []lockColumn {
+// firstColumns begin each table of locks. Only Redis has votes; the other stores show their waiters instead.
+func firstColumns(o Options, store dialect.Store, wide bool) []lockColumn {
+	onRedis := store == dialect.Redis
 	return []lockColumn{
-		{Column{Title: "STATE"}, statusCell},
+		{Title: "STATE", Cell: statusCell},
 		// Most of the width goes to the key, whose ends matter more than its middle.
 		{
-			Column{Title: "LOCK", MinWidth: 20, CutMiddle: true},
-			func(r *lockRow) Cell { return Cell{o.Key(r.lock.ID.Key), Plain} },
+			Title: "LOCK", MinWidth: 20, CutMiddle: true,
+			Cell: func(r *lockRow) Cell { return Cell{o.Key(r.lock.ID.Key), Plain} },
 		},
 		{
-			Column{Title: "HOLDER", MinWidth: 12, DropOrder: 4, owners: true},
-			func(r *lockRow) Cell { return Cell{holderCell(o, r.Holders), Plain} },
+			Title: "HOLDER", MinWidth: 12, DropOrder: 4, owners: true,
+			Cell: func(r *lockRow) Cell { return Cell{holderCell(o, r.Holders), Plain} },
 		},
 		{
-			Column{Title: "TTL", AlignRight: true},
-			func(r *lockRow) Cell { return Cell{r.TTL.Cell(o.Format()), stateStyle(r.Status)} },
+			Title: "TTL", AlignRight: true,
+			Cell: func(r *lockRow) Cell { return Cell{r.TTL.Cell(o.Format()), stateStyle(r.Status)} },
 		},
 		{
-			Column{Title: "VOTES", usual: "1/1", AlignRight: true, DropOrder: 3},
-			func(r *lockRow) Cell { return Cell{r.Votes.Cell(), Plain} },
+			Title: "VOTES", Hide: !onRedis, usual: "1/1", AlignRight: true, DropOrder: 3,
+			Cell: func(r *lockRow) Cell { return Cell{r.Votes.Cell(), Plain} },
 		},
 		{
-			Column{Title: "AGE", AlignRight: true, DropOrder: 2},
-			func(r *lockRow) Cell { return Cell{r.Age.Cell(o.Format()), Plain} },
+			Title: "AGE", AlignRight: true, DropOrder: 2,
+			Cell: func(r *lockRow) Cell { return Cell{r.Age.Cell(o.Format()), Plain} },
+		},
+		{
+			Title: "WAITERS", Hide: onRedis && !wide, AlignRight: true, DropOrder: 3,
+			Cell: func(r *lockRow) Cell { return Cell{r.Waiters.Cell(o.Format()), Plain} },
 		},
 	}
 }
@@ -61,54 +63,46 @@ func statusCell(r *lockRow) Cell {
 	return c
 }
 
-func waitersColumn(o Options) lockColumn {
-	return lockColumn{
-		Column{Title: "WAITERS", AlignRight: true, DropOrder: 3},
-		func(r *lockRow) Cell { return Cell{r.Waiters.Cell(o.Format()), Plain} },
-	}
-}
-
 // flagsOf has a lock's state and flags, as --only and --fail-on take them.
 func flagsOf(l *inspect.Lock, now time.Time) text.Safe {
 	return text.Clean(strings.ToLower(string(words.StateAt(l, now))))
 }
 
-func listColumns(o Options) []lockColumn {
-	library := lockColumn{
-		Column{Title: "LIBRARY", usual: dialect.Unknown, DropOrder: 1},
-		func(r *lockRow) Cell { return Cell{text.Clean(r.lock.Library), Faint} },
-	}
-	return append(firstColumns(o), library)
+func listColumns(o Options, store dialect.Store) []lockColumn {
+	return append(firstColumns(o, store, false), lockColumn{
+		Title: "LIBRARY", usual: dialect.Unknown, DropOrder: 1,
+		Cell: func(r *lockRow) Cell { return Cell{text.Clean(r.lock.Library), Faint} },
+	})
 }
 
-func wideColumns(o Options, now time.Time) []lockColumn {
-	return append(firstColumns(o), []lockColumn{
-		waitersColumn(o),
-		{Column{Title: "NODES"}, func(r *lockRow) (marks Cell) {
+func wideColumns(o Options, store dialect.Store, now time.Time) []lockColumn {
+	onRedis := store == dialect.Redis
+	return append(firstColumns(o, store, true), []lockColumn{
+		{Title: "NODES", Hide: !onRedis, Cell: func(r *lockRow) (marks Cell) {
 			for _, c := range r.lock.Copies {
 				marks.Text += o.Mark(c.Answer)
 			}
 			return marks
 		}},
 		{
-			Column{Title: "FENCE", AlignRight: true},
-			func(r *lockRow) Cell { return Cell{OrUnknown(r.lock.Fence, words.Number), Plain} },
+			Title: "FENCE", Hide: stores.Of(store).NoFence, AlignRight: true,
+			Cell: func(r *lockRow) Cell { return Cell{OrUnknown(r.lock.Fence, words.Number), Plain} },
 		},
 		{
-			Column{Title: "IDLE", AlignRight: true},
-			func(r *lockRow) Cell { return Cell{OrUnknown(r.lock.Idle, text.Duration), Plain} },
+			Title: "IDLE", Hide: !onRedis, AlignRight: true,
+			Cell: func(r *lockRow) Cell { return Cell{OrUnknown(r.lock.Idle, text.Duration), Plain} },
 		},
-		{Column{Title: "LIBRARY"}, func(r *lockRow) Cell { return Cell{text.Clean(r.lock.Library), Plain} }},
-		{Column{Title: "KIND"}, func(r *lockRow) Cell { return Cell{cmp.Or(text.Clean(r.lock.Kind), "?"), Plain} }},
-		{Column{Title: "TOKEN"}, func(r *lockRow) Cell {
+		{Title: "LIBRARY", Cell: func(r *lockRow) Cell { return Cell{text.Clean(r.lock.Library), Plain} }},
+		{Title: "KIND", Cell: func(r *lockRow) Cell { return Cell{cmp.Or(text.Clean(r.lock.Kind), "?"), Plain} }},
+		{Title: "TOKEN", Cell: func(r *lockRow) Cell {
 			holder, ok := r.lock.Holder()
 			if ok {
 				return Cell{text.Argument(r.lock.ReleaseToken(holder.Token)), Plain}
 			}
 			return Cell{"?", Plain}
 		}},
-		{Column{Title: "FLAGS"}, func(r *lockRow) Cell { return Cell{flagsOf(r.lock, now), Plain} }},
-		{Column{Title: "FINDINGS"}, func(r *lockRow) Cell {
+		{Title: "FLAGS", Cell: func(r *lockRow) Cell { return Cell{flagsOf(r.lock, now), Plain} }},
+		{Title: "FINDINGS", Cell: func(r *lockRow) Cell {
 			var ids text.Safe
 			for _, f := range r.lock.Findings {
 				ids = words.Join(",", ids, text.Clean(f.ID))
@@ -118,68 +112,15 @@ func wideColumns(o Options, now time.Time) []lockColumn {
 	}...)
 }
 
-func emptyTable(columns []lockColumn) *Table {
-	t := &Table{owners: make(map[int][]claimant)}
-	for _, c := range columns {
-		t.Columns = append(t.Columns, c.Column)
-	}
-	return t
-}
-
 // BriefLockTable returns a table with only the first columns of ls, for the caller to add its own.
 func BriefLockTable(pg *Page, s inspect.Snapshot, locks []*inspect.Lock) *Table {
-	columns := withoutVotes(firstColumns(pg.Options), pg.Options, s.Target)
-	t := emptyTable(columns)
-	t.Rows = make([][]Cell, len(locks))
+	rows := make([]*lockRow, len(locks))
+	owners := make(map[int][]claimant)
 	for i, l := range locks {
-		row := lockRow{l, lockdesc.Of(l, s.At)}
-		for _, c := range columns {
-			t.Rows[i] = append(t.Rows[i], c.cell(&row))
-		}
-		t.owners[i] = claimantsOf(pg.Format(), row.Holders)
+		rows[i] = &lockRow{l, lockdesc.Of(l, s.At)}
+		owners[i] = claimantsOf(pg.Format(), rows[i].Holders)
 	}
+	t := NewTable(rows, firstColumns(pg.Options, s.Target.Store, false))
+	t.owners = owners
 	return t
-}
-
-// withoutVotes replaces the columns that only Redis can fill with the waiters, which follow the age.
-func withoutVotes(columns []lockColumn, o Options, t inspect.Target) []lockColumn {
-	if t.OnRedis() {
-		return columns
-	}
-	columns = slices.DeleteFunc(columns, func(c lockColumn) bool {
-		isMissingFence := c.Title == "FENCE" && stores.Of(t.Store).NoFence
-		return isMissingFence || slices.Contains([]text.Safe{"VOTES", "NODES", "IDLE", "WAITERS"}, c.Title)
-	})
-	age := slices.IndexFunc(columns, func(c lockColumn) bool { return c.Title == "AGE" })
-	return slices.Insert(columns, age+1, waitersColumn(o))
-}
-
-// LockTable is [Page.Table] for a table of locks whose cells the caller has written. The columns that the live view
-// has come first, in its order.
-func (pg *Page) LockTable(t *Table) {
-	order := make([]int, len(t.Columns))
-	for i := range order {
-		order[i] = i
-	}
-	place := func(i int) int {
-		at := slices.Index(lockdesc.Headings, t.Columns[i].Title)
-		if at < 0 {
-			return len(lockdesc.Headings)
-		}
-		return at
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(place(a), place(b)) })
-
-	t.Columns = inOrder(t.Columns, order)
-	for i, row := range t.Rows {
-		t.Rows[i] = inOrder(row, order)
-	}
-	pg.Table(t)
-}
-
-func inOrder[T any](items []T, order []int) (ordered []T) {
-	for _, i := range order {
-		ordered = append(ordered, items[i])
-	}
-	return ordered
 }

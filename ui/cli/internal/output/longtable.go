@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
@@ -65,16 +66,19 @@ func (pg *Page) Locks(out io.Writer, wide bool, parts ...document.Part) error {
 }
 
 func (t *LongTable) columns(p document.Part) []lockColumn {
-	columns := listColumns(t.page.Options)
+	store := t.target.Store
+	if p.Deployment != "" {
+		store = dialect.Redis // all deployments share its columns, whatever their stores
+	}
+	columns := listColumns(t.page.Options, store)
 	if t.wide {
-		columns = wideColumns(t.page.Options, p.At)
+		columns = wideColumns(t.page.Options, store, p.At)
 	}
-	if p.Deployment == "" {
-		return withoutVotes(columns, t.page.Options, t.target)
+	deployment := lockColumn{
+		Title: "DEPLOYMENT", Hide: p.Deployment == "",
+		Cell: func(*lockRow) Cell { return Cell{text.Clean(p.Deployment), Plain} },
 	}
-	return slices.Insert(columns, 1, lockColumn{Column{Title: "DEPLOYMENT"}, func(*lockRow) Cell {
-		return Cell{text.Clean(p.Deployment), Plain}
-	}})
+	return withoutHidden(slices.Insert(columns, 1, deployment))
 }
 
 // Add adds a row for each lock.
@@ -96,7 +100,7 @@ func (t *LongTable) add(part int, p document.Part) {
 	for _, l := range p.Locks {
 		row = lockRow{l, lockdesc.Of(l, p.At)}
 		for i, column := range columns {
-			c := column.cell(&row)
+			c := column.Cell(&row)
 			cells[i] = c.Text
 			styles[i] = c.Style
 			t.unusual[i] = t.unusual[i] || c.Text != column.usual
@@ -163,10 +167,10 @@ func (t *LongTable) print(parts ...document.Part) error {
 
 	t.sort()
 	pg := t.page
-	shape := emptyTable(t.columns(parts[0]))
+	shape := NewTable(nil, t.columns(parts[0]))
 	shape.Rows = [][]Cell{t.widest}
 	for i, unusual := range t.unusual {
-		shape.Columns[i].hidden = !t.wide && !unusual && shape.Columns[i].usual != ""
+		shape.Columns[i].onlyUsual = !t.wide && !unusual && shape.Columns[i].usual != ""
 	}
 
 	widths := shape.fit(pg.Width)

@@ -14,7 +14,7 @@ type Column struct {
 	Title text.Safe
 	// usual is a value that says nothing: a [LongTable] leaves the column out if every row has it.
 	usual      text.Safe
-	hidden     bool
+	onlyUsual  bool
 	AlignRight bool
 	// MinWidth is the width the column may be cut to, 0 for never cut.
 	MinWidth int
@@ -41,6 +41,35 @@ type Table struct {
 	indent  int
 	owners  map[int][]claimant      // by row
 	short   map[int]text.ShortNames // by column
+}
+
+// ColumnOf is a column with its cells, for a table whose rows are of type R.
+type ColumnOf[R any] struct {
+	Column
+	// Hide leaves the column out at any width.
+	Hide bool
+	Cell func(R) Cell
+}
+
+// Cells returns a [ColumnOf.Cell] that has this style in every row.
+func (s Style) Cells[R any](textOf func(R) text.Safe) func(R) Cell {
+	return func(row R) Cell { return Cell{textOf(row), s} }
+}
+
+// NewTable returns a table with a row for each value.
+func NewTable[R any](rows []R, columns []ColumnOf[R]) *Table {
+	t := &Table{Rows: make([][]Cell, len(rows))}
+	for _, c := range withoutHidden(columns) {
+		t.Columns = append(t.Columns, c.Column)
+		for i, row := range rows {
+			t.Rows[i] = append(t.Rows[i], c.Cell(row))
+		}
+	}
+	return t
+}
+
+func withoutHidden[R any](columns []ColumnOf[R]) []ColumnOf[R] {
+	return slices.DeleteFunc(slices.Clone(columns), func(c ColumnOf[R]) bool { return c.Hide })
 }
 
 const (
@@ -141,7 +170,7 @@ func (t *Table) fit(limit int) []int {
 		}
 	}
 	for i, c := range t.Columns {
-		if c.hidden {
+		if c.onlyUsual {
 			natural[i] = 0
 		}
 	}
@@ -224,13 +253,4 @@ func OrUnknown[T any](m inspect.Maybe[T], show func(T) text.Safe) text.Safe {
 		return "?"
 	}
 	return show(m.Value)
-}
-
-// DropColumn takes a column out of a table.
-func (t *Table) DropColumn(title text.Safe) {
-	i := slices.IndexFunc(t.Columns, func(c Column) bool { return c.Title == title })
-	t.Columns = slices.Delete(t.Columns, i, i+1)
-	for n := range t.Rows {
-		t.Rows[n] = slices.Delete(t.Rows[n], i, i+1)
-	}
 }

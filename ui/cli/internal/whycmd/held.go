@@ -2,7 +2,6 @@ package whycmd
 
 import (
 	"cmp"
-	"slices"
 
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
@@ -47,17 +46,8 @@ func (p printer) stillHeld() {
 		return
 	}
 	list, rest := p.held.List(p.writer(), p.heldRows)
-	table := output.Table{Columns: []output.Column{
-		{Title: "LOCK", Whole: true}, {Title: "AGE"}, {Title: "TTL"}, {Title: "NOTE"},
-	}}
-	for _, r := range list.Rows {
-		table.Rows = append(table.Rows, []output.Cell{keyCell(r), {Text: r.Age}, {Text: r.TTL}, {Text: r.Note}})
-	}
-	if !slices.ContainsFunc(list.Rows, func(r diagnosis.Row) bool { return r.Note != "" }) {
-		table.DropColumn("NOTE")
-	}
 	p.headline(list.Title, output.Plain)
-	p.lockTable(&table, list.Rows)
+	p.indented(heldTable(list.Rows))
 	width := cmp.Or(p.page.Width, narrowest) - tableIndent
 	for _, line := range rest.Lines(width, p.hasSpareLine) {
 		if text.Width(line) > width {

@@ -3,7 +3,6 @@ package whycmd
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/stores"
-	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
 
@@ -112,53 +110,21 @@ func (p printer) table() {
 
 // rows prints the rows that stayed held, if any.
 func (p printer) rows() {
-	const indent = 2
 	if len(p.survey.Rows.Suspects()) == 0 {
 		return
 	}
 	list := p.survey.RowList(p.writer())
-	table := output.Table{Columns: []output.Column{
-		{Title: "LOCK", Whole: true}, {Title: "HOLDER", MinWidth: 12},
-		{Title: "ACQUIRED"}, {Title: "EXPIRES", DropOrder: 1},
-	}}
-	var acquired, expires text.Safe
-	for _, l := range list.Lines {
-		table.Rows = append(table.Rows, []output.Cell{
-			{Text: l.Key}, {Text: l.Holder}, {Text: orDash(l.Acquired)}, {Text: orDash(l.Expires)},
-		})
-		acquired += l.Acquired
-		expires += l.Expires
-	}
-	if acquired == "" {
-		table.DropColumn("ACQUIRED")
-	}
-	if expires == "" {
-		table.DropColumn("EXPIRES")
-	}
-
 	if p.page.Len() == 0 && p.survey.Asked == nil {
 		list.Title = p.survey.Headline() + " " + list.Title
 	}
 	p.headline(list.Title, output.Bold)
 	p.page.Line("")
-	body := output.Page{Options: p.page.Options}
-	body.Width = max(0, body.Width-indent)
-	body.Table(&table)
-	for line := range strings.Lines(body.String()) {
-		p.page.Line("%*s%s", indent, "", strings.TrimSuffix(line, "\n"))
-	}
+	p.indented(rowTable(list.Lines))
 	if list.Omitted > 0 {
-		p.page.Paragraph(indent, "and "+words.Plural(list.Omitted, "more row", "more rows")+", which -o json lists")
+		p.page.Paragraph(tableIndent, "and "+words.Plural(list.Omitted, "more row", "more rows")+", which -o json lists")
 	}
 	p.page.Line("")
 	p.step(list.Step)
-}
-
-func orDash(s text.Safe) text.Safe {
-	if s == "" {
-		return "-"
-	}
-	return s
 }
 
 func (p printer) tablesRead() {
