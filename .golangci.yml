@@ -14,5 +14,6 @@ linters:
     rules:
       - linters: [staticcheck]
         text: as of Redis 7\.0\.0 # what it recommends is missing on servers before that
-      - linters: [staticcheck]
-        text: "^S1005:" # errcheck wants that blank identifier where an error from a channel is dropped
+      - linters: [errcheck] # a bare receive from a channel of errors only waits for a goroutine
+        text: ^Error return value is not checked$
+        source: '(^|[{;]|\bcase)\s*<-'

@@ -110,9 +110,9 @@ func TestAHandoverOfOneServerIsOneVote(t *testing.T) {
 		t.Fatal(err)
 	}
 	select {
-	case _ = <-refusals:
+	case <-refusals:
 		l.Close()
-		_ = <-result
+		<-result
 	case err := <-result:
 		t.Errorf("the waiter: %v", err)
 	}

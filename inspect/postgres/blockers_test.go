@@ -102,7 +102,7 @@ func TestQueuesAndTheirRootBlockers(t *testing.T) {
 		d.refused(in, p, "have changed")
 		p = d.plan(d.lock(in, "table:jobs"))
 		d.exec(holder, "commit")
-		_ = <-done
+		<-done
 		d.exec(holder, "begin; select from jobs; insert into more values (1)")
 		d.wait(d.client("migrate", "select 1"), "truncate jobs")
 		if r := in.Execute(t.Context(), p, false); r.Outcome == inspect.OutReleased || holder.Ping(t.Context()) != nil {

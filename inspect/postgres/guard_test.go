@@ -132,7 +132,7 @@ func TestStandbys(t *testing.T) {
 		t.Error(all)
 	}
 	d.release(in, p, inspect.OutReleased)
-	_ = <-committed
+	<-committed
 	d.await("count(*) = 1 from done")
 
 	d.client("bob", "select pg_advisory_lock(43)")

@@ -72,7 +72,7 @@ func (d *database) wait(c *pgx.Conn, sql string) <-chan error {
 		done <- err
 		close(done)
 	}()
-	d.Cleanup(func() { _ = <-done })
+	d.Cleanup(func() { <-done })
 	for waits := false; !waits; {
 		if err := d.admin.QueryRow(d.Context(), "select exists (select from pg_stat_activity where pid = $1 and wait_event_type = 'Lock')", pid).
 			Scan(&waits); err != nil || len(done) > 0 {

@@ -61,7 +61,7 @@ func TestExportToAReaderThatStops(t *testing.T) {
 		server := &http.Server{Handler: e.handler()}
 		served := make(chan error, 1)
 		go func() { served <- server.Serve(&oneConnection{conn: ours}) }()
-		defer func() { theirs.Close(); server.Close(); _ = <-served }()
+		defer func() { theirs.Close(); server.Close(); <-served }()
 		if _, err := io.WriteString(theirs, "GET /locks HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
 			t.Fatal(err)
 		}
