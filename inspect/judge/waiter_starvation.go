@@ -27,6 +27,7 @@ func (l *Lock) LongAwaited(now time.Time) bool {
 
 // soleWinner returns the client that keeps acquiring the lock while another has waited for long, or "".
 // A long wait alone is no starvation: clients that take fair turns each wait for several holds.
+// It misses a winner that uses a pool of connections from the same address as its waiters.
 func (l *Lock) soleWinner(usual holds.Usual, now time.Time) string {
 	if l.Traced == nil || len(l.Traced.Holds) == 0 {
 		return ""
