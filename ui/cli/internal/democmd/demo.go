@@ -51,7 +51,7 @@ The defaults above are those of the scenario contention. The demo stops its
 servers and removes its temporary files when it exits.
 
 Press n for the next scene, F to inject a fault, and ? for all keys.
-docs/reference/demo.md lists the scenes, scenarios, modes and faults.
+docs/reference/demo.md lists the scenarios, modes and faults.
 
 With --headless, the exit code is 9 if a mode violated its guarantee.
 
