@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/lockdesc"
@@ -81,6 +82,31 @@ func TestATableHasTheTitlesOfTheLiveView(t *testing.T) {
 		}
 		head, _, _ := strings.Cut(out.String(), "\n")
 		got := strings.Join(strings.Fields(head), " ")
+		if got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
+func TestAStoreHasOnlyTheColumnsThatItCanFill(t *testing.T) {
+	const first, last = "STATE LOCK HOLDER TTL AGE WAITERS", " LIBRARY KIND TOKEN FLAGS FINDINGS"
+	for _, c := range []struct {
+		store      dialect.Store
+		deployment string
+		wide       bool
+		want       string
+	}{
+		{dialect.Etcd, "", false, first},
+		{dialect.Etcd, "", true, first + " FENCE" + last},
+		{dialect.Postgres, "", true, first + last},
+		{dialect.Postgres, "eu", true, "STATE DEPLOYMENT LOCK HOLDER TTL VOTES AGE WAITERS NODES FENCE IDLE" + last},
+	} {
+		part := document.Part{Deployment: c.deployment, Target: inspect.Target{Store: c.store}}
+		var out strings.Builder
+		if err := new(Page).Locks(&out, c.wide, part); err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(strings.Fields(out.String()), " ")
 		if got != c.want {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
