@@ -71,7 +71,7 @@
 //   - The watchdog: watchdog.go, watchdog_refill.go, and Lock.extendRound in lock.go.
 //   - Fencing tokens: fencing.go.
 //   - Waiting: queue.go and queue_handover.go. Retries: acquire_retry.go.
-//   - Restarted nodes: restart_checkin.go, quarantine.go, quarantine_admission.go and recovery.go;
+//   - Restarted nodes: restart_detection.go, quarantine.go, quarantine_admission.go and recovery.go;
 //     single.go for a single server, and cluster_quarantine.go for a cluster.
 //
 // docs/internals/protocol.md explains why each step is safe.

@@ -11,7 +11,7 @@ import (
 )
 
 // A restart gives a server a new run ID. Each new connection compares that with the one in the node's marker.
-// restart_guard.go covers the connections on which that is not enough, and single_checkin.go a single server.
+// pipeline_checkin.go covers the connections on which that is not enough, and single_checkin.go a single server.
 
 // runID is what is known of the present run of a node's server.
 type runID struct{ seen atomic.Value }

@@ -14,7 +14,7 @@ import (
 // The rest of the lock calls a singleServer at these points:
 //
 //   - checkIn for a new connection, and exec for a pipeline, stop the grants of a restarted server (single_checkin.go).
-//   - follow and awaitMarking begin, waive and end its quarantine (single_review.go, single_margins.go).
+//   - follow and awaitMarking begin, waive and end its quarantine (single_quarantine.go, single_margins.go).
 //   - renew and reinstateForRelease put a holder's entry back (single_reinstate.go).
 //   - noteHolder and noteWaiter start the watch, by which a Locker notices a restart at once (single_restartwatch.go).
 //

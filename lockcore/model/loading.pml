@@ -1,4 +1,4 @@
-/* A single server that loads its data for a long time (creditFor in single_review.go): no lock is granted while the
+/* A single server that loads its data for a long time (creditFor in single_quarantine.go): no lock is granted while the
  * lease of a connected holder is valid, although that lease outlasts singleLimit. single.pml has the shorter leases.
  *
  * The server accepts nothing while it loads. Its snapshot lacks the entry, and has the latest marker of a voting

@@ -1,4 +1,4 @@
-/* The quarantine of a single server (single_checkin.go, single_review.go): no lock is granted while an earlier
+/* The quarantine of a single server (single_checkin.go, single_quarantine.go): no lock is granted while an earlier
  * lease is valid, through any number of restarts and failovers.
  *
  * The holder never learns of a loss, as with dlock acquire. TTLs are within singleLimit. A check-in precedes

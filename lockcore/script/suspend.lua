@@ -1,6 +1,6 @@
 -- The check-in of a single node, behind primary.lua: stop all grants if the marker is from another run of the
 -- server. The old run id stays, since a client needs it to decide on the
--- quarantine (single_review.go).
+-- quarantine (single_quarantine.go).
 --
 -- KEYS[1] the marker, see markerformat.lua; none if it cannot be used
 -- ARGV[1] 1: the client trusts restarts, so a new run id is only recorded

@@ -218,7 +218,7 @@ func (in *inspection) applyReply(ctx context.Context, r reply) {
 	}
 
 	in.tooManyKeys = in.tooManyKeys || r.GaveUp
-	in.rerun(m, now)
+	in.detectRestart(m, now)
 	in.noteSurvivors(m, r.Answers)
 	in.history.Counted(m.status.Name, &m.facts)
 	for n := range r.Answers {
