@@ -1,7 +1,11 @@
 package lockcore_test
 
 import (
+	"context"
+	"crypto/tls"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"dlock/lockcore"
 	"dlock/lockcore/node"
@@ -18,9 +22,14 @@ type tlsHolder struct {
 }
 
 func (s *scene) holdOverTLS(ttl time.Duration) *tlsHolder {
+	return s.holdAt("rediss://127.0.0.1:1", tls.VersionTLS13, ttl)
+}
+
+func (s *scene) holdAt(url string, version uint16, ttl time.Duration) *tlsHolder {
 	h := &tlsHolder{Proxy: tlstest.New(s.t, s.newClient().links[0].connect)}
+	h.Client.MaxVersion = version
 	var err error
-	h.node, err = node.Open("rediss://127.0.0.1:1", node.Options{
+	h.node, err = node.Open(url, node.Options{
 		Timeout: time.Second, DialTimeout: time.Second, Dialer: h.Dial, TLSConfig: h.Client,
 	})
 	s.is("the node", err, nil)
@@ -98,8 +107,98 @@ func earlierLoadLetsANewClientIn(s *scene) bool {
 	s.net.sites[0].cutAll()
 	time.Sleep(3 * time.Second)
 	s.restartBehind(h, tlstest.Conduct{BeforeTLS: tlstest.Never}, 500*time.Millisecond)
-	s.nodes[0].addUptime(time.Minute) // so that a new client pauses only briefly
+	h.Set(tlstest.Conduct{BeforeTLS: 400 * time.Millisecond}) // too slow for a probe
+	s.nodes[0].addUptime(time.Minute)                         // so that a new client pauses only briefly
 	return s.isOverlapped(h)
+}
+
+// The server is busy, and then restarts empty. Its proxy keeps the connections on which the holder awaits its login.
+func lostLoginLetsANewClientIn(s *scene) bool {
+	const roundTrip = 80 * time.Millisecond
+	for restartAt := 3 * time.Second; restartAt < 5*time.Second; restartAt += 150 * time.Millisecond {
+		h := s.holdOverTLS(30 * time.Second)
+		h.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond, BeforeLogin: tlstest.Never, RoundTrip: roundTrip})
+		s.net.sites[0].cutAll()
+		time.Sleep(restartAt)
+
+		s.nodes[0].restart(noData)
+		h.Set(tlstest.Conduct{RoundTrip: roundTrip})
+		isBroken := s.grantedTo(s.process(), "job", lockcore.WithWait(4*time.Second)) || !h.lock.Valid()
+		_ = h.lock.Release(background)
+		h.close()
+		if isBroken {
+			return true
+		}
+		time.Sleep(time.Minute)
+	}
+	return false
+}
+
+// handshakesBesideProbes counts those of one dial to a busy server. Its first connection has a reply after pending.
+// The server replies at once to connections from the next second on, for the time idle, and never to later ones.
+func (s *scene) handshakesBesideProbes(pending, idle time.Duration) int {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	dial := h.node.Client().(*redis.Client).Options().Dialer
+
+	h.node.AddLeases(-1) // so that the server becomes busy by a single connection
+	h.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+	first, err := dial(background, "tcp", "127.0.0.1:1")
+	s.is("the first connection", err, nil)
+	defer first.Close()
+	h.node.AddLeases(1)
+	time.Sleep(100 * time.Millisecond) // until it holds nobody back
+	before := h.newHandshakes()
+
+	h.Set(tlstest.Conduct{BeforeTLS: pending})
+	time.AfterFunc(time.Second/2, func() { h.Set(tlstest.Conduct{RoundTrip: 10 * time.Millisecond}) })
+	silence := time.AfterFunc(time.Second+idle, func() { h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never}) })
+	defer silence.Stop()
+	ctx, cancel := context.WithTimeout(background, 2900*time.Millisecond)
+	defer cancel()
+	if second, err := dial(ctx, "tcp", "127.0.0.1:1"); err == nil {
+		_ = second.Close()
+	}
+	return h.newHandshakes() - before
+}
+
+// The server replies to probes just before it gets to an older connection, as Redis does when its queue runs empty.
+func probesRefillTheQueue(s *scene) bool {
+	return s.handshakesBesideProbes(1100*time.Millisecond, time.Second) > 1
+}
+
+func unansweredProbesAddAHandshake(s *scene) bool {
+	return s.handshakesBesideProbes(tlstest.Never, -100*time.Millisecond) > 1
+}
+
+func oneLuckyProbeAddsAHandshake(s *scene) bool {
+	return s.handshakesBesideProbes(2*time.Second, 10*time.Millisecond) > 1
+}
+
+// The server replies to both probes, but not to the handshake that follows them.
+func luckyProbesAddAHandshakeEachSecond(s *scene) bool {
+	return s.handshakesBesideProbes(tlstest.Never, 100*time.Millisecond) != 2
+}
+
+// The login is the longest that the margin allows for, and the server starts at each point between two dials.
+func longLoginLetsANewClientIn(s *scene) bool {
+	for downtime := time.Second; downtime < 1500*time.Millisecond; downtime += 70 * time.Millisecond {
+		h := s.holdAt("rediss://127.0.0.1:1/2", tls.VersionTLS12, 30*time.Second)
+		h.Set(tlstest.Conduct{Refuses: true, RoundTrip: distantRoundTrip})
+		s.net.sites[0].cutAll()
+		time.Sleep(downtime)
+
+		s.nodes[0].restart(noData)
+		h.Set(tlstest.Conduct{RoundTrip: distantRoundTrip})
+		time.Sleep(2 * time.Second) // the pause of a new client
+		isLate := len(s.nodes[0].redis.DB(2).Keys()) == 0
+		h.close()
+		if isLate {
+			return true
+		}
+		time.Sleep(time.Minute)
+	}
+	return false
 }
 
 func eachRequestBeginsAHandshake(s *scene) bool {
@@ -113,6 +212,20 @@ func eachRequestBeginsAHandshake(s *scene) bool {
 	}
 	time.Sleep(100 * time.Millisecond)
 	return h.newHandshakes() > 1
+}
+
+// Each attempt has a pool of its own, and ends before its handshake.
+func eachWatchBeginsAHandshake(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	s.is("the release", h.lock.Release(background), nil)
+	h.Set(tlstest.Conduct{BeforeTLS: 2500 * time.Millisecond})
+	for range 3 {
+		if _, err := node.DriverOf(h.node).WatchKey(background, "key"); err == nil {
+			return h.newHandshakes() > 1
+		}
+	}
+	return true
 }
 
 // Handshakes take 1.5 s, and the logins behind them hang, as on a server that does nothing but accept connections.

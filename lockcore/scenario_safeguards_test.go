@@ -80,6 +80,13 @@ var safeguards = map[string]struct {
 	"busy after a restart":  {single: true, play: earlierLoadLetsANewClientIn},
 	"handshake per request": {single: true, play: eachRequestBeginsAHandshake},
 	"busy is silent":        {single: true, play: busyServerGetsAHandshakeEachSecond},
+	"no probe":              {single: true, play: lostLoginLetsANewClientIn},
+	"late probe":            {single: true, play: unansweredProbesAddAHandshake},
+	"hasty probe":           {single: true, play: probesRefillTheQueue},
+	"single probe":          {single: true, play: oneLuckyProbeAddsAHandshake},
+	"trusted probe":         {single: true, play: luckyProbesAddAHandshakeEachSecond},
+	"name before check-in":  {single: true, play: longLoginLetsANewClientIn},
+	"unshared handshake":    {single: true, play: eachWatchBeginsAHandshake},
 	"endless hurry":         {single: true, play: endedLockKeepsTheHurry},
 
 	"silent watch":                 {single: true, play: emptyRestart},

@@ -8,7 +8,8 @@ const (
 	supportedRoundTrip = 300 * time.Millisecond
 
 	// holderCheckIn is how long a holder's watch needs to check in on a server that has started: two pauses between
-	// dials, and a round trip each for a dial that was just refused, TCP, TLS, the login, a PING and the check-in.
+	// its overlapping dials, half a round trip each for TCP's reply and the check-in, two for TLS 1.2, and one each for
+	// HELLO, SELECT and a PING.
 	holderCheckIn = 200*time.Millisecond + 6*supportedRoundTrip
 
 	// holderReturn is how long a holder needs to put its entry back. After the check-in, its pool takes five round

@@ -78,6 +78,9 @@ func (g *gate) connect(ctx context.Context, c connector) (net.Conn, error) {
 			}
 			continue
 		}
+		if g.pace.admitProbe() {
+			go g.probe(c)
+		}
 
 		select {
 		case r := <-own.results():

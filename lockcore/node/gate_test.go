@@ -393,6 +393,81 @@ func TestAHolderStopsSparingAServerThatHasClosedASpare(t *testing.T) {
 	})
 }
 
+// becomeBusy leaves the node with a late reply, and without a connection that the gate knows.
+func (s *tlsScene) becomeBusy() {
+	s.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+	if !s.retry(3 * time.Second) {
+		s.t.Fatal("the late connection served no request")
+	}
+}
+
+func TestOnlyAHolderProbesAndOnlyABusyServer(t *testing.T) {
+	for _, c := range []struct {
+		leases int64
+		isBusy bool
+		probes int
+	}{{1, true, 2}, {1, false, 0}, {0, true, 0}} {
+		playTLS(t, func(s *tlsScene) {
+			if c.isBusy {
+				s.becomeBusy()
+			}
+			s.node.AddLeases(c.leases)
+			s.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
+			var dials sync.WaitGroup
+			for range 10 {
+				dials.Go(func() { s.dial(2900 * time.Millisecond) })
+			}
+			dials.Wait()
+			if got := s.Probes(); got != c.probes {
+				s.t.Errorf("%+v: %d probes", c, got)
+			}
+		})
+	}
+}
+
+// A dead host drops the dials, and a proxy accepts them. Neither closes the connection that the holder waits for.
+func TestAHolderFindsOutThatABusyServerHasLostItsConnection(t *testing.T) {
+	for _, outage := range []tlstest.Conduct{{BeforeTLS: tlstest.Never}, {RoundTrip: tlstest.Never}} {
+		playTLS(t, func(s *tlsScene) {
+			s.becomeBusy()
+			s.node.AddLeases(1)
+			s.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
+			time.AfterFunc(100*time.Millisecond, func() { s.Set(outage) })
+			time.AfterFunc(1100*time.Millisecond, func() { s.Set(tlstest.Conduct{}) })
+			s.wantDial("after the outage", 2500*time.Millisecond)
+		})
+	}
+}
+
+func TestTheHandshakeOfADuplicateServesTheNextOne(t *testing.T) {
+	playTLS(t, func(s *tlsScene) {
+		s.Set(tlstest.Conduct{BeforeTLS: 2500 * time.Millisecond})
+		for _, wantsReply := range []bool{false, false, true} {
+			other, err := s.node.Duplicate()
+			if err != nil {
+				s.t.Fatal(err)
+			}
+			if err := other.Ping(s.t.Context()); (err == nil) != wantsReply {
+				s.t.Errorf("got %v", err)
+			}
+			_ = other.Close()
+		}
+		s.wantHandshakes(1)
+	})
+}
+
+func TestTheCheckForANewPrimaryKeepsItsHandshake(t *testing.T) {
+	playTLS(t, func(s *tlsScene) {
+		s.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+		for _, role := range []string{"master", "slave", "slave"} {
+			s.node.FollowPrimary(s.t.Context(), role, time.Now())
+			time.Sleep(2 * time.Second)
+		}
+		s.wantHandshakes(1)
+		s.wantOpen("after the second check", 0)
+	})
+}
+
 // Each reply takes one round trip, but the request ends during the login, whose last reply comes 1.2 s after the accept.
 func TestADistantServerDoesNotCountAsBusy(t *testing.T) {
 	playTLS(t, func(s *tlsScene) {

@@ -14,8 +14,10 @@ import (
 // [gate]: those of the pool, of subscriptions, and those outside of both. A dial still ends with its context, but its
 // handshake goes on, and the next dial gets the connection. newconn.go does the same for the login.
 
-// handshakes has the gates of a node. The zero value is ready.
+// handshakes has the gates of a node and its duplicates.
 type handshakes struct {
+	node *Node // whose Close ends them
+
 	mu      sync.Mutex
 	gates   map[string]*gate // by address
 	primary string           // the address that the sentinels have named last
@@ -28,7 +30,7 @@ func (n *Node) AddLeases(count int64) { n.leases.Add(count) }
 func (n *Node) hasLeases() bool { return n.leases.Load() > 0 || n.whole != nil && n.whole.hasLeases() }
 
 func (n *Node) gateTo(addr string) *gate {
-	h := &n.handshakes
+	h := n.handshakes
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if g := h.gates[addr]; g != nil {
@@ -38,7 +40,7 @@ func (n *Node) gateTo(addr string) *gate {
 	if h.gates == nil || len(h.gates) >= maxServers {
 		h.gates = make(map[string]*gate)
 	}
-	h.gates[addr] = newGate(n)
+	h.gates[addr] = newGate(h.node)
 	return h.gates[addr]
 }
 

@@ -36,6 +36,7 @@ type pace struct {
 	pause       time.Duration   // the limit of the last pause
 	pausedUntil time.Time
 	busyUntil   time.Time
+	probedAt    time.Time
 	yieldUntil  time.Time // see [Yielding]
 }
 
@@ -80,6 +81,28 @@ func (p *pace) admit(ctx context.Context, s *setup) bool {
 	p.heldFrom = s.accepted
 	p.yieldIfBusy()
 	return true
+}
+
+// admitProbe reports whether a probe is to begin, see gateprobe.go. It stands in for a holder's handshake each second.
+func (p *pace) admitProbe() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.isHolderOverdue() || time.Since(p.probedAt) < urgentHold {
+		return false
+	}
+	p.probedAt = time.Now()
+	return true
+}
+
+// noteIdle follows probes that had their replies at once. It allows only one handshake, since they can mislead.
+func (p *pace) noteIdle() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.isHolderOverdue() {
+		p.heldFrom = time.Time{}
+		p.pausedUntil = time.Time{}
+		p.wakeDials()
+	}
 }
 
 // noteReply follows a handshake, or the reply to a login that was given up.
@@ -231,6 +254,11 @@ func (p *pace) trouble(err error) {
 // isUrgent reports whether a lease may depend on getting past a silent proxy. A late reply shows a busy server
 // instead, which one more handshake per second from each holder would keep busy until their leases end.
 func (p *pace) isUrgent() bool { return p.node.hasLeases() && !p.isBusy() }
+
+// isHolderOverdue reports whether a holder would begin another handshake by now, if the server did not count as busy.
+func (p *pace) isHolderOverdue() bool {
+	return p.node.hasLeases() && p.isBusy() && len(p.pending) > 0 && time.Since(p.heldFrom) >= urgentHold
+}
 
 func (p *pace) isBusy() bool { return time.Now().Before(p.busyUntil) }
 

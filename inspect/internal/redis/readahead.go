@@ -145,7 +145,7 @@ func fetchPaced(ctx context.Context, from *probe, pace *pacer, of *pass) (*page,
 // withOwnConnection returns a probe of the same server whose commands do not queue behind those of polls. The caller
 // closes its node.
 func (p *probe) withOwnConnection() (*probe, error) {
-	n, err := p.node.InDatabase(p.node.DB())
+	n, err := p.node.Duplicate()
 	if err != nil {
 		return nil, err
 	}

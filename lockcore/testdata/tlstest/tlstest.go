@@ -37,6 +37,7 @@ type Proxy struct {
 	mu      sync.Mutex
 	conduct Conduct
 	accepts []time.Time
+	probes  int
 	open    int
 }
 
@@ -69,6 +70,24 @@ func (p *Proxy) Handshakes() []time.Time {
 	return slices.Clone(p.accepts)
 }
 
+// Probes counts the connections on which the client has sent something else first.
+func (p *Proxy) Probes() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.probes
+}
+
+func (p *Proxy) noteFirstByte(first byte, accepted time.Time) {
+	const handshakeRecord = 22
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if first == handshakeRecord {
+		p.accepts = append(p.accepts, accepted)
+	} else {
+		p.probes++
+	}
+}
+
 // Open counts the connections that neither side has closed.
 func (p *Proxy) Open() int {
 	p.mu.Lock()
@@ -86,7 +105,13 @@ func (p *Proxy) locked(do func()) {
 func (p *Proxy) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	var c Conduct
 	p.locked(func() { c = p.conduct })
-	if !sleep(ctx, c.RoundTrip) {
+	if !sleep(ctx, c.RoundTrip/2) {
+		return nil, ctx.Err()
+	}
+	if c.Refuses {
+		p.locked(func() { c = p.conduct }) // the server may have started while the packet was on its way
+	}
+	if !sleep(ctx, c.RoundTrip/2) {
 		return nil, ctx.Err()
 	}
 	if c.Refuses {
@@ -99,10 +124,10 @@ func (p *Proxy) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	accepted := time.Now()
 	p.locked(func() { p.open++ })
 	go func() {
-		carry(far, near, c.RoundTrip/2, func() { p.locked(func() { p.accepts = append(p.accepts, accepted) }) }, end)
+		carry(far, near, c.RoundTrip/2, func(first byte) { p.noteFirstByte(first, accepted) }, end)
 		p.locked(func() { p.open-- })
 	}()
-	go carry(near, far, c.RoundTrip/2, func() {}, func() {})
+	go carry(near, far, c.RoundTrip/2, func(byte) {}, func() {})
 	go p.serve(life, server, c)
 	return client, nil
 }
@@ -126,7 +151,7 @@ func (p *Proxy) serve(life context.Context, raw net.Conn, c Conduct) {
 }
 
 // carry is one direction of a connection. Like a socket, it takes bytes that the other end does not yet read.
-func carry(to, from net.Conn, delay time.Duration, onFirst, onEnd func()) {
+func carry(to, from net.Conn, delay time.Duration, onFirst func(byte), onEnd func()) {
 	type packet struct {
 		data []byte
 		due  time.Time
@@ -142,8 +167,8 @@ func carry(to, from net.Conn, delay time.Duration, onFirst, onEnd func()) {
 
 	defer onEnd()
 	defer close(packets)
-	first := sync.OnceFunc(onFirst)
 	buffer := make([]byte, 32<<10)
+	first := sync.OnceFunc(func() { onFirst(buffer[0]) })
 	for {
 		n, err := from.Read(buffer)
 		if err != nil {
