@@ -31,8 +31,6 @@ var proseAllowed = map[string]int{
 	"ui/cli/internal/releasecmd/plan.go": 1,
 	"inspect/who/server.go":              1,
 	"ui/internal/words/unreadable.go":    4,
-	// A secret value that a recorded finding quotes, and a report masks.
-	"ui/cli/internal/report/secretvalues.go": 2,
 	// The error of a library, or the output of a user's command.
 	"demo/store/postgres.go":              2,
 	"inspect/postgres/connect.go":         2, // and a reply of PgBouncer

@@ -1,5 +1,5 @@
 // Package report writes the summary of a recording as an incident report in Markdown.
 //
 // stuck.go describes a stuck hold, and groups.go reports a problem once for each group.
-// masks.go and secretvalues.go keep secrets out.
+// masks.go keeps secrets out.
 package report
