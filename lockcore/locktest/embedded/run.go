@@ -16,7 +16,7 @@ type run struct {
 	server   *redisserver.Server
 	commands *gate
 	replies  *gate
-	clients  sync.Map          // *redisserver.Peer of connections, as opposed to those of scripts
+	clients  sync.Map          // *watches by the *redisserver.Peer of each connection; those of scripts are left out
 	over     chan struct{}     // closed by the kill
 	age      func()            // updates the TTLs if that is due
 	scripts  map[string]string // see Config
@@ -84,11 +84,13 @@ func (r *run) holdCommand(p *redisserver.Peer, command string, args ...string) (
 	// the end, because the script holds the lock that ageing needs. Their
 	// peers are born with a context; that of a connection has none before
 	// its first command.
-	if _, known := r.clients.Load(p); !known {
+	client, known := r.clients.Load(p)
+	if !known {
 		if p.Ctx != nil {
 			return false
 		}
-		r.clients.Store(p, nil)
+		client = newWatches()
+		r.clients.Store(p, client)
 		p.OnDisconnect(func() { r.clients.Delete(p) })
 	}
 
@@ -99,9 +101,24 @@ func (r *run) holdCommand(p *redisserver.Peer, command string, args ...string) (
 			return true
 		}
 		r.age()
-		return false
+		return r.skipRepeatedWatch(p, client.(*watches), command, args)
 	}
 	p.Close()
+	return true
+}
+
+// skipRepeatedWatch runs a WATCH that repeats keys without those keys, and reports whether it has done so.
+func (r *run) skipRepeatedWatch(p *redisserver.Peer, w *watches, command string, args []string) (skip bool) {
+	rest := w.withoutRepeats(command, args)
+	switch len(rest) {
+	case len(args):
+		w.follow(command, args)
+		return false
+	case 0:
+		p.WriteOK()
+	default:
+		r.server.Dispatch(p, append([]string{command}, rest...))
+	}
 	return true
 }
 
