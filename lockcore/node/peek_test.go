@@ -2,12 +2,15 @@ package node_test
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
@@ -52,6 +55,42 @@ func TestAConnectionThatStaysInNoTouchGetsNoWrite(t *testing.T) {
 	err := n.Client().Set(t.Context(), "k", "v", 0).Err() // on Windows, a retired connection fails one request
 	if err == nil && n.Connections() == before {
 		t.Errorf("one connection got %q", m.take())
+	}
+}
+
+func TestAReadSurvivesAConnectionThatWasClosedWhileIdle(t *testing.T) {
+	t.Parallel()
+	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Embedded})
+	server := l.Nodes()[0]
+	n := openPatiently(t, node.Options{}, server.URL())[0]
+	var conns []*redis.Conn
+	for range 3 {
+		conn := n.Client().(*redis.Client).Conn()
+		if err := conn.Ping(t.Context()).Err(); err != nil {
+			t.Fatal(err)
+		}
+		conns = append(conns, conn)
+	}
+	for _, conn := range conns {
+		_ = conn.Close() // returns it to the pool
+	}
+	if err := errors.Join(server.Kill(), server.Restart(t.Context(), false)); err != nil {
+		t.Fatal(err)
+	}
+	peek(t, n, "exists k")
+}
+
+func TestAPeekThatTheServerHangsUpOnEnds(t *testing.T) {
+	t.Parallel()
+	for command, mostTries := range map[string]int{"get": 2, "incr": 1} {
+		m := startMock(t, helloReply("redis 7.0.15 standalone"))
+		n := m.connect(t, node.Options{})
+		m.reply(command, hangUp)
+		_, err := n.Peek(t.Context(), []redis.Cmder{redis.NewCmd(t.Context(), command, "k")})
+		tries := slices.DeleteFunc(m.take(), func(sent string) bool { return sent != command+" k" })
+		if err == nil || len(tries) > mostTries {
+			t.Errorf("%s was sent %d times: %v", command, len(tries), err)
+		}
 	}
 }
 
