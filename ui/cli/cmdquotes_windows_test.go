@@ -16,29 +16,29 @@ func TestAPrintedReleaseInCmd(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Embedded, 1)
 	cmd := shell.Runner{Env: append(os.Environ(), s.Env()...), Limit: labtest.Patience}
-	release := func(key string) error {
-		s.Do([]int{1}, "SET", key, harness.UniqueToken)
-		line := cmdline.Command("release", []string{key}, "--token", harness.UniqueToken, "--config", "none")
+	for key, token := range map[string]string{
+		"lock:{42}":     harness.UniqueToken,
+		"lock:it's a&b": harness.UniqueToken,
+		`lock:App\Job`:  harness.UniqueToken,
+		"lock:$a":       harness.UniqueToken,
+		`lock:"%OS%`:    harness.UniqueToken,
+		"lock:empty":    "",
+	} {
+		s.Do([]int{1}, "SET", key, token)
+		options := append(cmdline.TokenOption(token), "--hold", "no-ttl", "--yes", "--config", "none")
+		line := cmdline.Command("release", []string{key}, options...)
 		_, err := cmd.Output(t.Context(), string(line))
-		return err
-	}
-
-	for _, key := range []string{"lock:{42}", "lock:it's a&b", `lock:App\Job`} {
-		if err := release(key); err != nil || s.Stored(1, key) != "" {
-			t.Errorf("%s was not released: %v", key, err)
+		if err != nil || s.Database(0).Exists(t.Context(), key).Val() != 0 {
+			t.Errorf("%s has not released %s: %v", line, key, err)
 		}
 	}
-	err := release("lock:$a")
-	if err == nil {
-		t.Fatal("a command for another shell has succeeded")
-	}
-	harness.WantPhrases(t, err.Error(), "run it in the shell that its comment names")
 }
 
 func TestSingleQuotesFromCmdCauseAWarning(t *testing.T) {
 	e := harness.Invocation{Args: []string{"ls", "'lock:*'"}, Fake: &harness.FakeInspector{Snapshot: harness.EveryKind()}}.Run(t)
 	harness.WantOnEitherStream(t, e, "use double quotes")
-	e = harness.Invocation{Args: []string{"run", "job", "--", "no-such-program", "'a'"}}.Run(t)
+	args := []string{"run", "job", "--", "no-such-program", "'a'"}
+	e = harness.Invocation{Args: args, Env: harness.NewSite(t, lab.Embedded, 1).Env()}.Run(t)
 	harness.WantCode(t, e, exit.NoCommand)
 	harness.WantUnsaid(t, e, "use double quotes")
 }

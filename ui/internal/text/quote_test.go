@@ -184,6 +184,9 @@ func throughShell(t interface{ Fatalf(string, ...any) }, line string) []string {
 	}
 	words = append(words, string(word))
 	for i, w := range words {
+		if onWindows {
+			w, _ = FromWindowsShell(w)
+		}
 		u, err := Unquote(w)
 		if err != nil {
 			t.Fatalf("dlock cannot read %s: %v", w, err)
