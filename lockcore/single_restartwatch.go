@@ -142,6 +142,11 @@ func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst
 	} else {
 		w.server.giveWayAfter(err)
 	}
+	if redis.IsLoadingError(err) {
+		// The renewals fail too, but leave a connection in the pool. Once the data is loaded, the holders then need
+		// neither this login nor that of the pool, which at a distance would take most of holderReturn.
+		w.server.renewals.addAll()
+	}
 
 	hasGivenWay := ctx.Err() != nil
 	if !hasGivenWay {
