@@ -53,8 +53,10 @@ func TestAHolderConnectsWhileItsServerLoads(t *testing.T) {
 	t.Parallel()
 	playRestarts(t, 1, nil, func(s *scene) {
 		var isLoading, hasLoaded atomic.Bool
+		var dials atomic.Int64
 		link := s.newClient().links[0]
 		dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+			dials.Add(1)
 			if hasLoaded.Load() {
 				<-ctx.Done()
 				return nil, ctx.Err()
@@ -83,6 +85,9 @@ func TestAHolderConnectsWhileItsServerLoads(t *testing.T) {
 		time.Sleep(33*time.Second + time.Millisecond)
 		hasLoaded.Store(true)
 		isLoading.Store(false)
+		if dials.Load() > 33 {
+			t.Errorf("the server has had %d connections, more than one a second", dials.Load())
+		}
 
 		if s.grantedTo(s.process(), "job", lockcore.WithWait(10*time.Second)) || !k.Valid() {
 			t.Error("the holder has not put its lock back in time")

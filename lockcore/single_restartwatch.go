@@ -144,7 +144,7 @@ func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst
 	}
 	if redis.IsLoadingError(err) {
 		// The renewals fail too, but leave a connection in the pool. Once the data is loaded, the holders then need
-		// neither this login nor that of the pool, which at a distance would take most of holderReturn.
+		// no new one, whose login from far away would take much of holderReturn.
 		w.server.renewals.addAll()
 	}
 
