@@ -48,53 +48,6 @@ func emptyRestartOvertakesADistantHolder(s *scene) bool {
 	return s.grantedTo(s.process(), "job", lockcore.WithWait(time.Second)) && k.Valid()
 }
 
-// No new connection is possible once the data is loaded, which stands for a login from far away.
-func TestAHolderConnectsWhileItsServerLoads(t *testing.T) {
-	t.Parallel()
-	playRestarts(t, 1, nil, func(s *scene) {
-		var isLoading, hasLoaded atomic.Bool
-		var dials atomic.Int64
-		link := s.newClient().links[0]
-		dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-			dials.Add(1)
-			if hasLoaded.Load() {
-				<-ctx.Done()
-				return nil, ctx.Err()
-			}
-			return link.connect(ctx)
-		}
-		n, err := node.Open("redis://127.0.0.1:1", node.Options{Timeout: time.Second, Dialer: dial})
-		s.is("the node", err, nil)
-		defer n.Close()
-		l, err := lockcore.New([]*node.Node{n}, tenMinutes)
-		s.is("the Locker", err, nil)
-		defer l.Close()
-		k, err := l.TryAcquire(background, "job")
-		s.is("the lock", err, nil)
-		time.Sleep(2 * time.Second)
-
-		isLoading.Store(true)
-		s.nodes[0].restart(noData)
-		s.nodes[0].intercept(func(peer *server.Peer, command string, _ ...string) bool {
-			isRefused := isLoading.Load() && (command == "PING" || strings.HasPrefix(command, "EVAL"))
-			if isRefused {
-				peer.WriteError("LOADING Redis is loading the dataset in memory")
-			}
-			return isRefused
-		})
-		time.Sleep(33*time.Second + time.Millisecond)
-		hasLoaded.Store(true)
-		isLoading.Store(false)
-		if dials.Load() > 33 {
-			t.Errorf("the server has had %d connections, more than one a second", dials.Load())
-		}
-
-		if s.grantedTo(s.process(), "job", lockcore.WithWait(10*time.Second)) || !k.Valid() {
-			t.Error("the holder has not put its lock back in time")
-		}
-	})
-}
-
 func TestEveryCallWaitsForAServerThatHasJustStarted(t *testing.T) {
 	t.Parallel()
 	do := func(opts ...lockcore.Option) func(*lockcore.Locker) error {

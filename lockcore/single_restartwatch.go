@@ -115,6 +115,9 @@ func (w *serverWatch) run() {
 			lastContact = time.Now()
 		}
 		w.keys.dropEnded()
+		if redis.IsLoadingError(err) && isUrgent() {
+			w.prepareConnection(ctx)
+		}
 
 		if !mayHaveLease() || err != nil && !mayPass(err) {
 			err = l.sleep(ctx, pingAfter)
@@ -142,17 +145,34 @@ func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst
 	} else {
 		w.server.giveWayAfter(err)
 	}
-	if redis.IsLoadingError(err) {
-		// The renewals fail too, but leave a connection in the pool. Once the data is loaded, the holders then need
-		// no new one, whose login from far away would take much of holderReturn.
-		w.server.renewals.addAll()
-	}
 
 	hasGivenWay := ctx.Err() != nil
 	if !hasGivenWay {
 		w.interrupted.Store(true)
 	}
 	return wasPrimary, err
+}
+
+// prepareConnection leaves a connection in the pool while the server loads its data. The holders then need no new one,
+// whose login from far away would take much of holderReturn. A program's own pool is left out, see notePoolIsLoading.
+func (w *serverWatch) prepareConnection(ctx context.Context) {
+	v := w.server.voter()
+	if v.Borrowed() {
+		return
+	}
+	w.server.locker.background.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, v.DialTimeout()+setupCommands*v.Timeout())
+		defer cancel()
+		_ = v.Client().Ping(ctx).Err() // it fails until the data is loaded
+	})
+}
+
+// notePoolIsLoading follows a request that a loading server has refused. If the watch has found one that serves, the
+// address has moved, and only new connections lead there.
+func (w *serverWatch) notePoolIsLoading() {
+	if t := w.tether.Load(); t != nil {
+		t.RetirePool()
+	}
 }
 
 // watchOn returns when the connection breaks, or no longer leads to the primary. It reports whether it ever did.
