@@ -150,7 +150,7 @@ func (m *Masker) Sentence(text string) string {
 			words[i] = strings.Replace(word, core, m.maskRandomParts(core), 1)
 			continue
 		}
-		if slices.Contains(ownExamples, core) {
+		if slices.Contains(ownWords, core) {
 			continue
 		}
 		masked := MaskName(core)
@@ -191,8 +191,9 @@ func hasOnlyShortPlainWords(text string) bool {
 	}
 }
 
-// ownExamples are the words of dlock's own advice that are not plain.
-var ownExamples = []string{
+// ownWords are the words of dlock's own findings and advice that are not plain.
+var ownWords = []string{
+	"<1ms", "<1s", "auto_renewal=True", "once['timeout']",
 	"redis+cluster://HOST1,HOST2", "zk://user:password@host", "zk://user:password@host/path", "zk://host/locks",
 	"performance_schema=ON", "performance_schema_instrument='wait/lock/metadata/sql/mdl=ON",
 }

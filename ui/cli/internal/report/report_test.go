@@ -61,6 +61,14 @@ func TestReportHasNoSessionIDAndNoHashOfAValue(t *testing.T) {
 		[]string{id[:8], id[len(id)-8:], pin[len("sha256:"):][:6]})
 }
 
+func TestAFindingWithAVeryShortTimeStaysWhole(t *testing.T) {
+	found := record.Found{Key: "lock:report", Finding: inspect.Finding{
+		ID: "overrun", Severity: inspect.High, Text: "Renewed <1s ago. For at least <1ms neither had released it.",
+	}}
+	wantReport(t, &record.Summary{Findings: []record.Found{found}},
+		[]string{"Renewed &lt;1s ago. For at least &lt;1ms neither had released it."}, []string{"masked"})
+}
+
 func TestLostLocksAreNotReportedAsReleased(t *testing.T) {
 	const lost, evicted = "n1 came back without it", "possibly evicted; the holder may still be working"
 	for _, c := range []struct {
