@@ -83,6 +83,10 @@ func TestRunningSaleLosesAndRegainsItsQuorum(t *testing.T) {
 	s.mustShow("NO QUORUM", "2 nodes remain, but quorum is 3", "press H")
 	s.pressAndPoll("H")
 	s.mustNotShow("but quorum is 3")
+	labtest.Eventually(t, "the end of the alarm", func() bool {
+		refresh()
+		return !strings.Contains(s.view(), "NO QUORUM")
+	})
 
 	if labtest.Quick() {
 		return // the sale takes many seconds, so that it can be watched
