@@ -158,7 +158,8 @@ func loginOptions(client *redis.Client, timeout time.Duration) *redis.Options {
 	return &redis.Options{
 		Network:                      theirs.Network,
 		Addr:                         theirs.Addr,
-		Dialer:                       theirs.Dialer, // It includes TLS and the query to the sentinels.
+		Dialer:                       theirs.Dialer,    // It includes TLS and the query to the sentinels.
+		TLSConfig:                    theirs.TLSConfig, // It only says what a new connection costs.
 		OnConnect:                    theirs.OnConnect,
 		Protocol:                     theirs.Protocol,
 		DB:                           theirs.DB,

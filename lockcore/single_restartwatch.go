@@ -206,6 +206,12 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool)
 				return true
 			}
 			known = reviewed
+			// A review uses the pool, whose connections stay on a server that has lost the address.
+			isPoolElsewhere := run != "" && reviewed != run
+			if isPoolElsewhere {
+				t.RetirePool()
+				s.renewals.addAll()
+			}
 		case <-tick.C:
 			// The run can change behind a proxy that keeps its clients connected.
 			now, isPrimary := w.identify(t)
