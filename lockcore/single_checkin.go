@@ -193,9 +193,6 @@ func (s *singleServer) exec(ctx context.Context, p *pipeliner, pl *pipeline, bat
 
 	if err := batches[0].cmd.Err(); err != nil {
 		s.giveWayAfter(err)
-		if redis.IsLoadingError(err) {
-			s.watch.notePoolIsLoading()
-		}
 	}
 }
 

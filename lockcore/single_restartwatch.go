@@ -29,6 +29,7 @@ type serverWatch struct {
 	tether      atomic.Pointer[node.Tether] // nil while there is none
 	replicaInfo atomic.Pointer[string]      // of the last server that became a replica
 	keys        keyWatch
+	loading     *loadingPool // nil unless the last server that replied was loading; only run uses it
 	// hadReplicas is set if a replica may have replaced the server that has the address now.
 	hadReplicas atomic.Bool
 }
@@ -115,8 +116,8 @@ func (w *serverWatch) run() {
 			lastContact = time.Now()
 		}
 		w.keys.dropEnded()
-		if redis.IsLoadingError(err) && isUrgent() {
-			w.prepareConnection(ctx)
+		if redis.IsLoadingError(err) {
+			w.noteLoading(ctx, isUrgent())
 		}
 
 		if !mayHaveLease() || err != nil && !mayPass(err) {
@@ -153,28 +154,6 @@ func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst
 	return wasPrimary, err
 }
 
-// prepareConnection leaves a connection in the pool while the server loads its data. The holders then need no new one,
-// whose login from far away would take much of holderReturn. A program's own pool is left out, see notePoolIsLoading.
-func (w *serverWatch) prepareConnection(ctx context.Context) {
-	v := w.server.voter()
-	if v.Borrowed() {
-		return
-	}
-	w.server.locker.background.Go(func() {
-		ctx, cancel := context.WithTimeout(ctx, v.DialTimeout()+setupCommands*v.Timeout())
-		defer cancel()
-		_ = v.Client().Ping(ctx).Err() // it fails until the data is loaded
-	})
-}
-
-// notePoolIsLoading follows a request that a loading server has refused. If the watch has found one that serves, the
-// address has moved, and only new connections lead there.
-func (w *serverWatch) notePoolIsLoading() {
-	if t := w.tether.Load(); t != nil {
-		t.RetirePool()
-	}
-}
-
 // watchOn returns when the connection breaks, or no longer leads to the primary. It reports whether it ever did.
 func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool) (wasPrimary bool) {
 	s := w.server
@@ -188,6 +167,7 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool)
 	}
 	checkedIn := s.latest.load()
 	known := s.known.load()
+	w.noteServing(run)
 
 	w.giveWayIfCrowded(t)
 	keys := w.keys.trackOn(t, &s.renewals)
@@ -206,12 +186,6 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool)
 				return true
 			}
 			known = reviewed
-			// A review uses the pool, whose connections stay on a server that has lost the address.
-			isPoolElsewhere := run != "" && reviewed != run
-			if isPoolElsewhere {
-				t.RetirePool()
-				s.renewals.addAll()
-			}
 		case <-tick.C:
 			// The run can change behind a proxy that keeps its clients connected.
 			now, isPrimary := w.identify(t)

@@ -21,16 +21,21 @@ const (
 	tlsAddress   = "rediss://127.0.0.1:1"
 )
 
-// load is that of a node which has restarted without any lock.
+// load is that of a node which has restarted.
 type load struct {
-	isDone   atomic.Bool
-	refusals atomic.Int64
+	isDone     atomic.Bool
+	deniesInfo atomic.Bool
+	refusals   atomic.Int64
 }
 
-func (n *bubbleNode) restartAndLoad() *load {
+func (n *bubbleNode) restartAndLoad(from snapshot) *load {
 	l := new(load)
-	n.restart(noData)
+	n.restart(from)
 	n.intercept(func(peer *server.Peer, command string, _ ...string) bool {
+		if command == "INFO" && l.deniesInfo.Load() {
+			peer.WriteError("NOPERM this user has no permissions to run the 'info' command")
+			return true
+		}
 		isRefused := !l.isDone.Load() && (command == "PING" || strings.HasPrefix(command, "EVAL"))
 		if isRefused {
 			l.refusals.Add(1)
@@ -117,7 +122,7 @@ func TestAHolderConnectsWhileItsServerLoads(t *testing.T) {
 			holder := s.clientOf(tlsAddress, 0)
 			defer holder.close()
 			k := holder.hold(s)
-			load := s.nodes[0].restartAndLoad()
+			load := s.nodes[0].restartAndLoad(noData)
 
 			time.Sleep(33*time.Second + time.Millisecond)
 			holder.dialTime.Store(int64(time.Minute))
@@ -138,7 +143,7 @@ func TestAHolderSparesALoadingServerItsHandshakes(t *testing.T) {
 			holder := s.clientOf(tlsAddress, 0)
 			defer holder.close()
 			holder.hold(s)
-			load := s.nodes[0].restartAndLoad()
+			load := s.nodes[0].restartAndLoad(noData)
 
 			time.Sleep(seconds * time.Second)
 			isSpared := holder.dials.Load() <= seconds && load.refusals.Load() <= 12*seconds
@@ -157,7 +162,7 @@ func TestAHolderFollowsItsAddressFromAServerThatLoads(t *testing.T) {
 				holder := s.clientOf(url, 0)
 				defer holder.close()
 				k := holder.hold(s)
-				s.nodes[0].restartAndLoad()
+				s.nodes[0].restartAndLoad(noData)
 
 				time.Sleep(5 * time.Second)
 				holder.fillPool()
@@ -180,7 +185,7 @@ func TestAHolderReachesAnEmptyServerThatReplacesALoadingOne(t *testing.T) {
 			holder := s.clientOf(plainAddress, 0)
 			defer holder.close()
 			k := holder.hold(s)
-			s.nodes[0].restartAndLoad()
+			s.nodes[0].restartAndLoad(noData)
 
 			time.Sleep(time.Second)
 			holder.target.Store(1)
@@ -191,26 +196,34 @@ func TestAHolderReachesAnEmptyServerThatReplacesALoadingOne(t *testing.T) {
 	}
 }
 
-// The old server is ready first, so no request finds it loading once the watch has reached the new one.
+// The old server has the lock and is ready first, so no request finds it loading once the watch has reached the new one.
 func TestAPoolFollowsTheWatchFromOneLoadingServerToAnother(t *testing.T) {
 	t.Parallel()
-	for want, mutation := range lockcore.Outcomes(t, "pool on another server", false, true) {
-		playRestarts(t, 2, mutation, func(s *scene) {
+	type variant struct{ hasFullPool, deniesInfo bool }
+	for _, v := range []variant{{}, {hasFullPool: true}, {deniesInfo: true}, {hasFullPool: true, deniesInfo: true}} {
+		playRestarts(t, 2, nil, func(s *scene) {
+			before := s.nodes[0].restartAndLoad(noData)
+			before.deniesInfo.Store(v.deniesInfo)
+			before.isDone.Store(true)
 			holder := s.clientOf(plainAddress, 0)
 			defer holder.close()
 			k := holder.hold(s)
-			oldLoad := s.nodes[0].restartAndLoad()
-			newLoad := s.nodes[1].restartAndLoad()
+			oldLoad := s.nodes[0].restartAndLoad(s.nodes[0].save())
+			oldLoad.deniesInfo.Store(v.deniesInfo)
+			newLoad := s.nodes[1].restartAndLoad(noData)
+			newLoad.deniesInfo.Store(v.deniesInfo)
 
-			time.Sleep(5 * time.Second)
-			holder.fillPool()
+			time.Sleep(2 * time.Second)
+			if v.hasFullPool {
+				holder.fillPool()
+			}
 			holder.target.Store(1)
-			time.Sleep(5 * time.Second)
+			time.Sleep(time.Second)
 			oldLoad.isDone.Store(true)
 			time.Sleep(time.Second)
 			newLoad.isDone.Store(true)
-			if got := s.isGrantedOn(1, k, time.Minute); got != want {
-				t.Errorf("two holders: %v", got)
+			if s.isGrantedOn(1, k, time.Minute) {
+				t.Errorf("%+v: two holders", v)
 			}
 		})
 	}
