@@ -13,13 +13,20 @@ import (
 
 // loadingPool is a pool from when the watch meets a loading server until it reaches one that serves.
 type loadingPool struct {
-	// firstRun is the earliest reply. Later connections may lead to the address's next server.
-	firstRun atomic.Pointer[string]
+	// run is that of all replies so far, or "" if they differ.
+	run atomic.Pointer[string]
 }
 
 func (p *loadingPool) leadsTo(run string) bool {
-	first := p.firstRun.Load()
-	return first != nil && *first == run && run != ""
+	seen := p.run.Load()
+	return seen != nil && *seen == run && run != ""
+}
+
+func (p *loadingPool) noteReply(run string) {
+	isFirst := p.run.CompareAndSwap(nil, &run)
+	if !isFirst && !p.leadsTo(run) {
+		p.run.Store(new(""))
+	}
 }
 
 // noteLoading follows a connection that a loading server has refused.
@@ -42,7 +49,7 @@ func (p *loadingPool) prepare(ctx context.Context, n *node.Node) {
 	defer cancel()
 	info, err := n.Client().Info(ctx, "server").Result() // a loading server answers this
 	if err == nil {
-		p.firstRun.CompareAndSwap(nil, new(infoField(info, "run_id")))
+		p.noteReply(infoField(info, "run_id"))
 	}
 }
 
