@@ -51,6 +51,8 @@ func newGate(n *Node) *gate {
 
 // connector has the two steps of a new connection.
 type connector struct {
+	// life is that of the node that dials. A duplicate is closed before its gate, and go-redis dials in the background.
+	life    context.Context
 	dial    func(context.Context) (net.Conn, error)
 	encrypt func(context.Context, net.Conn) (net.Conn, error)
 }
@@ -62,7 +64,7 @@ func (g *gate) connect(ctx context.Context, c connector) (net.Conn, error) {
 
 	var own *ownHandshake
 	defer func() { own.leave() }()
-	for {
+	for c.life.Err() == nil {
 		wait, changed := g.pace.turn(ctx, own != nil) // first, so that no spare comes unnoticed
 		s := g.takeSpare()
 		if s != nil {
@@ -93,12 +95,14 @@ func (g *gate) connect(ctx context.Context, c connector) (net.Conn, error) {
 				return nil, changed.failure
 			}
 		case <-time.After(min(wait, dialEvery)): // a lease may begin meanwhile, or the server stop counting as busy
+		case <-c.life.Done():
 		case <-g.life.Done():
 			return nil, g.whyEnded()
 		case <-ctx.Done():
 			return nil, g.pace.giveUp(ctx.Err())
 		}
 	}
+	return nil, &StageError{TLS, redis.ErrClosed}
 }
 
 // ownHandshake is the handshake that a dial has begun, for as long as it waits for that. It may be nil.

@@ -456,6 +456,27 @@ func TestTheHandshakeOfADuplicateServesTheNextOne(t *testing.T) {
 	})
 }
 
+// After a failure, go-redis dials in the background, with a context that Close does not end.
+func TestTheDialOfAClosedDuplicateBeginsNoHandshake(t *testing.T) {
+	playTLS(t, func(s *tlsScene) {
+		s.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
+		if s.echo() == nil {
+			s.t.Error("a silent proxy has replied")
+		}
+		other, err := s.node.Duplicate()
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		time.AfterFunc(100*time.Millisecond, func() { _ = other.Close() })
+
+		options := other.Client().(*redis.Client).Options()
+		if _, err := options.Dialer(s.t.Context(), options.Network, options.Addr); !errors.Is(err, redis.ErrClosed) {
+			s.t.Errorf("got %v", err)
+		}
+		s.wantHandshakes(1)
+	})
+}
+
 func TestTheCheckForANewPrimaryKeepsItsHandshake(t *testing.T) {
 	playTLS(t, func(s *tlsScene) {
 		s.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
