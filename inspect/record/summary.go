@@ -481,8 +481,13 @@ func (m *summing) end() {
 func together(all []Found) []Found {
 	out := all[:0]
 	for _, f := range all {
+		// A lock's finding is never merged, and a search for each would take quadratic time in a large leak.
+		if f.Key != "" {
+			out = append(out, f)
+			continue
+		}
 		n := slices.IndexFunc(out, func(o Found) bool {
-			return f.Key == "" && o.Key == "" && o.ID == f.ID && o.Severity == f.Severity && o.Over == f.Over && o.Once == f.Once &&
+			return o.Key == "" && o.ID == f.ID && o.Severity == f.Severity && o.Over == f.Over && o.Once == f.Once &&
 				(o.From.Equal(f.From) && o.To.Equal(f.To) || f.Once && f.From.Sub(o.From) < onceTogether && !slices.ContainsFunc(f.Nodes, func(name string) bool { return slices.Contains(o.Nodes, name) }))
 		})
 		if n < 0 {
