@@ -61,10 +61,7 @@ func (r *IncidentReader) Collect(replay *Replay) {
 	for _, in := range r.open {
 		in.inMemory = false
 	}
-	for _, l := range replay.table.locks {
-		if len(l.findings) == 0 {
-			continue
-		}
+	for l := range replay.table.withFindings {
 		for _, h := range slices.Concat(l.history, l.holds) {
 			if id, b := h.incident(); id != "" {
 				r.note(l, h, id, b)

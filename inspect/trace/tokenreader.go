@@ -42,6 +42,7 @@ func NewTokenReader(db int, follow func(key string) bool) *TokenReader {
 func (r *TokenReader) Read(output string) (found []TokenUse) {
 	if len(r.replay.table.locks) > maxCached || len(r.tried) > maxCached {
 		clear(r.replay.table.locks)
+		clear(r.replay.table.withFindings)
 		clear(r.tried)
 	}
 	_, _, _ = r.replay.ReadSample(strings.NewReader(output)) // the operations up to an error remain valid

@@ -96,7 +96,7 @@ type collectingReader struct {
 }
 
 func (c *collectingReader) Read(p []byte) (int, error) {
-	// A part must have fewer holds of one lock than the replay keeps. Collecting visits all locks, so
+	// A part must have fewer holds of one lock than the replay keeps. Collecting may visit all locks, so
 	// parts grow with their number, which also spreads the holds over more locks.
 	const leastBytes, bytesPerLock = 1024, 8
 	c.incidents.Collect(c.replay)
