@@ -86,8 +86,7 @@ const (
 func (b Briefing) OfAll(c Census, lost Loss) Brief {
 	all := slices.Concat(b.nodeCandidates(c, lost), b.leaderCandidates(), b.lockCandidates(c),
 		b.gapCandidates(c), b.memberCandidates())
-	// The count includes a hot lock between two holds, which is not held.
-	noProblems := Fact{Label: "NO PROBLEMS", Text: Plural(c.Locks, "lock is", "locks are") + " in use"}
+	noProblems := Fact{Label: "NO PROBLEMS", Text: Plural(c.Held, "lock is", "locks are") + " in use"}
 	all = append(all, advising(headClear, noProblems, b.adviceWhenClear(), Fact{}))
 	slices.SortStableFunc(all, func(x, y candidate) int { return cmp.Compare(x.headline, y.headline) })
 

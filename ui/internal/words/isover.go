@@ -43,6 +43,11 @@ func (r *Rows) Add(l *inspect.Lock, n int) {
 	}
 }
 
+// Plus is the sum of two counts.
+func (r Rows) Plus(o Rows) Rows {
+	return Rows{r.Locks + o.Locks, r.Possible + o.Possible, r.Gone + o.Gone}
+}
+
 // Len is the number of rows.
 func (r Rows) Len() int { return r.Locks + r.Possible + r.Gone }
 

@@ -12,6 +12,7 @@ import (
 // Census is what the brief of a deployment tells of all its locks.
 type Census struct {
 	Locks int // all but those that are gone or may be data
+	Held  int // those of them for which [IsHeld] is true
 	// Silent counts the locks whose holder does not renew them, and Oldest is one of them.
 	Silent int
 	Oldest *inspect.Lock
@@ -29,8 +30,19 @@ type Census struct {
 	noTTL  int
 	vague  bool // some lease may end sooner than is known
 
-	weakest *inspect.Margin // nil while all locks have all votes
+	weakest       *inspect.Margin // nil while all locks have all votes
+	withoutQuorum int             // locks that may have a holder, but have no known quorum
 }
+
+// IsHeld reports whether a lock counts as held, wherever the live view has such a number. A hot lock that is read
+// while it changes hands counts too, as its row says HELD.
+func IsHeld(l *inspect.Lock) bool {
+	isChangingHands := l.Hot() && l.State != inspect.Expired
+	return l.Sure() && (l.State == inspect.Held || isChangingHands)
+}
+
+// HeldLocks is "14 held locks".
+func HeldLocks(n int) text.Safe { return Plural(n, "held lock", "held locks") }
 
 // AddLease counts the lease of a lock in the state Unknown.
 func (c *Census) AddLease(l *inspect.Lock, now time.Time) {
@@ -68,7 +80,9 @@ func (s *sample) add(l *inspect.Lock, n int) {
 
 // hints is the part of a [Census] about statuses, and about waiters that are not recorded.
 type hints struct {
-	hidden int // locks whose waiters are not known
+	// hidden counts the locks whose waiters are not known, and hiddenHeld the held ones among them.
+	hidden, hiddenHeld int
+
 	unsure int // possible locks, of whose waiters nothing is known until a trace confirms them
 	likely int
 	severe sample // locks whose status is no problem, but which have a finding of high severity
@@ -95,6 +109,9 @@ func (c *Census) AddHints(l *inspect.Lock, n int) {
 		h.unsure += n
 	} else if !isTraced && l.Sure() && mayHideWaiters(l) {
 		h.hidden += n
+		if IsHeld(l) {
+			h.hiddenHeld += n
+		}
 	}
 	if l.LikelyAwaited() && l.Status().Name != inspect.StatusPerhaps {
 		h.likely += n
@@ -122,9 +139,13 @@ func (c Census) Likely() int { return c.hints.likely }
 
 // HiddenWaiters says of how many locks the waiters are not visible, "" if of none.
 func (c Census) HiddenWaiters() text.Safe {
-	if c.hints.hidden <= 0 {
+	h := &c.hints
+	switch {
+	case h.hidden == 0:
 		return ""
+	case h.hiddenHeld == 0:
+		return "waiters unknown for " + Plural(h.hidden, "lock", "locks")
 	}
-	share := onlyIf(c.hints.hidden < c.Locks, text.Count(c.hints.hidden)+" of ")
-	return "waiters unknown for " + share + Plural(c.Locks, "held lock", "held locks")
+	share := onlyIf(h.hiddenHeld < c.Held, text.Count(h.hiddenHeld)+" of ")
+	return "waiters unknown for " + share + HeldLocks(c.Held)
 }

@@ -11,10 +11,20 @@ func (c *Census) AddVotes(l *inspect.Lock) {
 	if l.Votes.Agree == l.Votes.Of {
 		return
 	}
+	if mayBeHeldWithoutQuorum(l) {
+		c.withoutQuorum++
+	}
 	if c.weakest == nil {
 		c.weakest = new(inspect.Margin)
 	}
 	c.weakest.Add(l)
+}
+
+// mayBeHeldWithoutQuorum reports whether a client may be working under a lock that has no known quorum. The attempts
+// of healthy contention have none either, but their lock is split, hot or no problem.
+func mayBeHeldWithoutQuorum(l *inspect.Lock) bool {
+	lacksQuorum := l.State == inspect.Unknown || l.State == inspect.Partial
+	return lacksQuorum && !l.Hot() && l.Status().Problem()
 }
 
 // Margin says how many nodes answer, and how many failures locking survives.
@@ -56,7 +66,8 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 		return message + ": no redundancy" + onlyIf(votes < n, " left") + forDlockClients(s)
 	default:
 		failures := Number(spare) + onlyIf(votes < n, " more") + Verb(spare, " failure", " failures")
-		return message + ": tolerates " + failures + forDlockClients(s)
+		except := onlyIf(c.withoutQuorum > 0, ", except for "+Plural(c.withoutQuorum, "lock", "locks"))
+		return message + ": tolerates " + failures + forDlockClients(s) + except
 	}
 }
 
@@ -80,7 +91,8 @@ func (c Census) exception(s *inspect.Snapshot) text.Safe {
 	case nodeFinding(s, evidence.FindingSameServer) != nil:
 		return "some nodes are the same server"
 	case hasWeakLocks && c.weakest.Spare < t.Up()-len(Voiceless(t))-t.Quorum && c.weakest.Spare <= spare:
-		return Prose(c.weakest.String())
+		worse := onlyIf(c.withoutQuorum > 0, Plural(c.withoutQuorum, "lock has", "locks have")+" no known quorum")
+		return Join("; ", worse, Prose(c.weakest.String()))
 	case spare > 0 && s.Blind():
 		return "fault tolerance not yet known"
 	}

@@ -53,6 +53,8 @@ type Row struct {
 	// locks is how many have the same, if these share the row; lock is then the
 	// first of them.
 	locks int
+	// counted says how many of them are gone, or may be data.
+	counted words.Rows
 	// Nodes are those it is about, raw; none if it is about a lock or the
 	// deployment as a whole.
 	Nodes []string
@@ -99,6 +101,7 @@ func loadRows(s *inspect.Snapshot, wanted filter.Filter) []Row {
 				continue
 			}
 			r := Row{Finding: f, toCheck: lockinfo.IsToCheck(&f, l), aboutLock: true, lock: l.ID}
+			r.counted.Add(l, 1)
 			if matchFinding(wanted, &r, l) {
 				rows = append(rows, r)
 			}
@@ -126,9 +129,11 @@ func compare(a, b *Row) int {
 // crowded leaves one row of those that say the same of more locks.
 func crowded(rows []Row) []Row {
 	locks := make(map[rowKind]int)
+	counted := make(map[rowKind]words.Rows)
 	for i := range rows {
-		if rows[i].aboutLock {
-			locks[rows[i].kind()]++
+		if r := &rows[i]; r.aboutLock {
+			locks[r.kind()]++
+			counted[r.kind()] = counted[r.kind()].Plus(r.counted)
 		}
 	}
 	out := rows[:0]
@@ -136,6 +141,7 @@ func crowded(rows []Row) []Row {
 		n := locks[r.kind()]
 		if r.aboutLock && n > lockinfo.FewLocks {
 			r.locks = n
+			r.counted = counted[r.kind()]
 			locks[r.kind()] = 0
 		} else if r.aboutLock && n == 0 {
 			continue
@@ -224,8 +230,12 @@ func (v *View) Render(sc *screen.Context) []string {
 
 func (r *Row) about() text.Safe {
 	switch {
+	case r.locks > 0 && r.counted.Possible == r.locks:
+		return words.PossibleLocks(r.locks)
+	case r.locks > 0 && r.counted.Gone == r.locks:
+		return text.Count(r.locks) + " free locks"
 	case r.locks > 0:
-		return text.Count(r.locks) + " locks"
+		return r.counted.Text()
 	case r.aboutLock:
 		return screen.Live.Key(r.lock.Key)
 	case len(r.Nodes) > 0:
@@ -262,7 +272,7 @@ func (v *View) nothing(sc *screen.Context) text.Safe {
 	if s := cmp.Or(v.NoMatchText(sc, "finding"), sc.WhyIncomplete("Findings")); s != "" {
 		return s
 	}
-	none := "No findings for " + words.Plural(sc.Counts.Locks, "lock", "locks") +
+	none := "No findings for " + words.HeldLocks(sc.Counts.Held) +
 		" on " + words.Plural(len(sc.Target().Nodes), "node", "nodes")
 	return words.Join("; ", none, sc.Counts.HiddenWaiters()) + "."
 }

@@ -155,3 +155,26 @@ func TestHotIsListedOnlyIfTheFilterNamesIt(t *testing.T) {
 		}
 	}
 }
+
+func TestASharedRowSaysWhatItCounts(t *testing.T) {
+	for want, c := range map[string]struct{ held, possible, free int }{
+		"6 locks":                       {6, 0, 0},
+		"6 possible locks":              {0, 6, 0},
+		"6 free locks":                  {0, 0, 6},
+		"2 locks + 1 possible + 4 gone": {2, 1, 4},
+	} {
+		locks := slices.Concat(
+			slices.Repeat([]inspect.Lock{tuitest.LockOf("a", "hhhhh", inspect.Held, time.Minute)}, c.held),
+			slices.Repeat([]inspect.Lock{tuitest.LockOf("b", "hhhhh", inspect.Held, time.Minute, inspect.Perhaps)}, c.possible),
+			slices.Repeat([]inspect.Lock{tuitest.LockOf("c", "fffff", inspect.Expired, 0)}, c.free),
+		)
+		for i := range locks {
+			locks[i].Findings = []inspect.Finding{{ID: "foreign-release", Severity: inspect.Low}}
+		}
+		s := tuitest.Fresh(5, locks...)
+		rows := loadRows(&s, filter.Filter{})
+		if len(rows) != 1 || string(rows[0].about()) != want {
+			t.Errorf("want %q: %+v", want, rows)
+		}
+	}
+}

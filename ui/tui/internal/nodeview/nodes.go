@@ -24,11 +24,8 @@ type View struct {
 	agree []agreement // parallel to the nodes of the snapshot
 }
 
-// agreement is how a node's answers compare with the verdicts.
-type agreement struct {
-	agree, differ int
-	missing       int // locks that are held and that it does not have
-}
+// agreement counts the held locks for which a node stores the holder's token, another token, or none.
+type agreement struct{ held, differ, missing int }
 
 func (v *View) Load(s *inspect.Snapshot, _ time.Time) screen.LoadFunc {
 	v.Unfiltered = len(s.Target.Nodes)
@@ -40,35 +37,35 @@ func (v *View) Load(s *inspect.Snapshot, _ time.Time) screen.LoadFunc {
 	}
 }
 
-// compareNodes counts for each node the locks on which it says what the others
-// say.
+// compareNodes counts the locks that the header calls held, so that the numbers of a readable node add up to that.
 func compareNodes(s *inspect.Snapshot) []agreement {
-	out := make([]agreement, len(s.Target.Nodes))
-	if s.Target.Topology == inspect.Cluster {
-		return out // a lock is on one of its nodes only
-	}
-	for i := range s.Locks {
-		l := s.Locks[i]
-		if l.State == inspect.Expired {
+	nodes := s.Target.Nodes
+	out := make([]agreement, len(nodes))
+	for _, l := range s.Locks {
+		if !words.IsHeld(l) {
 			continue
 		}
-		for j := range l.Copies {
-			if j >= len(out) {
-				break
+		for at, c := range l.Copies {
+			if s.Target.Topology == inspect.Cluster { // a lock has only the copy of its shard
+				at = slices.IndexFunc(nodes, func(n inspect.NodeStatus) bool { return n.Name == c.Node })
 			}
-			switch l.Copies[j].Answer {
-			case inspect.AnswerHeld:
-				out[j].agree++
-			case inspect.AnswerOther:
-				out[j].differ++
-			case inspect.AnswerFree:
-				if l.State == inspect.Held {
-					out[j].missing++
-				}
+			if 0 <= at && at < len(out) {
+				out[at].count(c.Answer)
 			}
 		}
 	}
 	return out
+}
+
+func (a *agreement) count(answer inspect.Answer) {
+	switch answer {
+	case inspect.AnswerHeld:
+		a.held++
+	case inspect.AnswerOther:
+		a.differ++
+	case inspect.AnswerFree:
+		a.missing++
+	}
 }
 
 func (v *View) Resize(l screen.Layout) {
@@ -158,7 +155,7 @@ func (v *View) failure(sc *screen.Context, selected inspect.NodeStatus) text.Saf
 type nodeRow struct {
 	*inspect.NodeStatus
 	agreement
-	replied, compared bool
+	replied, isCounted bool
 }
 
 // nodeColumns are the columns of the table of nodes, for an inner width.
@@ -181,7 +178,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 				if of(n) == 0 {
 					style = sc.Dim
 				}
-				return sc.CellOr("?", n.replied && n.compared, style, text.Count(of(n)))
+				return sc.CellOr("?", n.isCounted, style, text.Count(of(n)))
 			},
 		}
 	}
@@ -216,10 +213,9 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 			st := about(sc, n, evidence.FindingClockOffset, evidence.FindingClockJump)
 			return sc.CellOr("?", n.replied, st, words.Offset(n.ClockOffset))
 		}},
-		{Title: "LOCKS", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.CellOr("?", n.replied && n.Locks.Known, sc.Plain, text.Count(n.Locks.Value))
+		{Title: "HELD", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.CellOr("?", n.isCounted, sc.Plain, text.Count(n.held))
 		}},
-		count("AGREE", 6, sc.Plain, func(n nodeRow) int { return n.agree }),
 		count("DIFFER", 6, sc.Weak, func(n nodeRow) int { return n.differ }),
 		count("MISSING", 7, sc.Weak, func(n nodeRow) int { return n.missing }),
 		{Title: "ROLE", From: 94, Width: 7, Cell: func(n nodeRow) (draw.Style, text.Safe) {
@@ -280,7 +276,7 @@ func (v *View) table(sc *screen.Context, w int) []string {
 	})
 	for i := range min(len(rows), len(v.agree)) {
 		rows[i].agreement = v.agree[i]
-		rows[i].compared = true
+		rows[i].isCounted = rows[i].Up() && !words.QuorumLost(sc.Target()) // without one, no lock is known to be held
 	}
 	rows = filter.Keep(v.Filter, rows, func(t *filter.Term, n *nodeRow) bool { return matchNode(t, n.NodeStatus) })
 	t := screen.NewTable(sc, nodeColumns(sc, w))

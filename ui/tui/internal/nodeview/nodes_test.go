@@ -13,8 +13,20 @@ func TestAgreementOfNodes(t *testing.T) {
 	s := inspect.Snapshot{Target: inspect.Target{Topology: inspect.Redlock, Quorum: 2, Nodes: make([]inspect.NodeStatus, 3)},
 		Locks: tuitest.Refs(tuitest.LockOf("a", "hhf", inspect.Held, 0), tuitest.LockOf("b", "hho", inspect.Held, 0),
 			tuitest.LockOf("c", "hfu", inspect.Partial, 0), tuitest.LockOf("d", "fff", inspect.Expired, 0))}
-	want := []agreement{{agree: 3}, {agree: 2}, {differ: 1, missing: 1}}
+	want := []agreement{{held: 2}, {held: 2}, {differ: 1, missing: 1}}
 	if got := compareNodes(&s); !slices.Equal(got, want) {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+}
+
+func TestEachShardCountsItsOwnHeldLocks(t *testing.T) {
+	onThird := tuitest.LockOf("a", "h", inspect.Held, 0)
+	onThird.Copies[0].Node = "n3"
+	s := tuitest.Fresh(5, onThird, tuitest.LockOf("b", "h", inspect.Held, 0, inspect.Perhaps))
+	s.Target.Topology = inspect.Cluster
+	want := []agreement{{}, {}, {held: 1}, {}, {}}
+	got := compareNodes(&s)
+	if !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }
