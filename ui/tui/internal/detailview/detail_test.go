@@ -227,3 +227,34 @@ func TestAnOldTraceSaysNothingAboutPresentWaiters(t *testing.T) {
 	v.Open(*l, tuitest.Now)
 	tuitest.LineWith(t, v.content(tuitest.ContextOf(&snap, 120, 36), 116), "WAITERS   none at the end of the trace")
 }
+
+func TestALockThatIsNotListedIsFreeOnlyWithAQuorum(t *testing.T) {
+	for up, want := range map[int]string{3: "FREE", 2: "UNKNOWN"} {
+		s := tuitest.Fresh(up)
+		var v View
+		l := tuitest.LockOf("lock:a", "fffff", inspect.Expired, 0)
+		l.History = []inspect.Event{{At: l.GoneAt, Kind: inspect.Released}}
+		v.Open(l, tuitest.Now)
+		v.SetData(&s, tuitest.Now)
+		state := tuitest.LineWith(t, v.content(tuitest.ContextOf(&s, 120, 36), 116), "STATE")
+		if !strings.Contains(state, want) {
+			t.Errorf("%d nodes up: %s", up, state)
+		}
+	}
+}
+
+func TestTheActionOfAHealthyLockIsToRestoreTheNodes(t *testing.T) {
+	for answers, want := range map[string]string{"hhhhh": "No action", "hhhhu": "Restore n5", "hhhuu": "Restore n4 and n5"} {
+		for _, waiters := range []inspect.Maybe[int]{{}, inspect.Known(0)} {
+			l := tuitest.PlainLock("lock:a", answers, time.Minute)
+			l.Waiters = waiters
+			s := tuitest.Fresh(strings.Count(answers, "h"), *l)
+			var v View
+			v.Open(*l, tuitest.Now)
+			action := tuitest.LineWith(t, v.content(tuitest.ContextOf(&s, 120, 36), 116), "ACTION")
+			if !strings.Contains(action, want) {
+				t.Errorf("%s: %s", answers, action)
+			}
+		}
+	}
+}

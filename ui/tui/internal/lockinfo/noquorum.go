@@ -9,6 +9,18 @@ import (
 
 // Without a quorum, the remaining nodes store attempts beside the holds that may still be running.
 
+// HasTooFewNodes reports whether too few nodes are readable now to show that a lock is free. The lock may have been
+// read earlier. In a cluster, only its own shard counts.
+func HasTooFewNodes(t inspect.Target, l *inspect.Lock) bool {
+	failed := words.Failed(t)
+	if t.Topology != inspect.Cluster {
+		return len(failed) > 0 && len(t.Nodes)-len(failed) < t.Quorum
+	}
+	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
+		return slices.ContainsFunc(failed, func(n inspect.NodeStatus) bool { return n.Name == c.Node })
+	})
+}
+
 // IsFailedAttempt reports whether an owner's token was written after the quorum was lost.
 func IsFailedAttempt(s *inspect.Snapshot, l *inspect.Lock, o *inspect.Owner) bool {
 	if !l.MayBeAttempt(o) {

@@ -101,6 +101,16 @@ func (sc *Context) adviseWithoutAlarm(v *Verdict, steps []diagnosis.Step) {
 		ifStuck, background := sc.nextStep(v, steps)
 		v.Background = words.Join(" ", ifStuck, background)
 	}
+	if sc.hasFailedNodes() {
+		v.Action.Text = sc.Summary().Do.Text
+	}
+}
+
+// hasFailedNodes reports whether a node, or a member of a store, is down or cannot be read. That puts every lock at
+// risk, however healthy it is.
+func (sc *Context) hasFailedNodes() bool {
+	_, membersDown, _ := words.Members(sc.Target())
+	return len(words.Failed(sc.Target())) > 0 || len(membersDown) > 0
 }
 
 // mayStartTrace reports whether the key o is likely to show something new about a lock.
