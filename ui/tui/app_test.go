@@ -240,7 +240,7 @@ func TestPauseFreezesTheScreen(t *testing.T) {
 	}
 	s.resize(120, 36)
 	s.press("Z")
-	s.mustShow(" 2 locks ")
+	s.mustShow(" 1 held  1 SPLIT ")
 	s.mustNotShow("PAUSED")
 }
 

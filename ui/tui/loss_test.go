@@ -79,7 +79,7 @@ func TestLocksThatAreGoneAreToldInTheWordsOfTheirRows(t *testing.T) {
 	}
 	s := newScreen(t, 170, 36, plain, Config{})
 	s.load(snap)
-	s.mustShow("4 locks  2 LOST   1 LOST?")
+	s.mustShow("1 held  2 LOST   1 LOST?")
 	s.mustNotShow(", no problems", "EXPIRED", "FREE")
 	s.press("3")
 	s.mustShow(" lost when n1 restarted, within the last 6s (", " lost when n2 and n3 restarted; the remaining copies were deleted",

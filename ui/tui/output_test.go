@@ -118,7 +118,7 @@ func TestAQuietViewSendsLittle(t *testing.T) {
 				if name == "plain" {
 					ttlSign = " 6s "
 				}
-				s.mustShow("40 locks", "job:9", "━", ttlSign)
+				s.mustShow("40 held", "job:9", "━", ttlSign)
 				t.Logf("%d bytes a second", sent/seconds)
 				if sent/seconds >= most {
 					t.Errorf("that is not under %d", most)

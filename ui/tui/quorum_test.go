@@ -17,9 +17,9 @@ func TestTheNarrowHeaderHasTheQuorumUnlessAnAlarmNeedsItsRoom(t *testing.T) {
 		new(lockOf("lock:d", "hhhhhhhhh", inspect.Held, time.Minute, inspect.NoExpiry)),
 	}
 	for n, want := range []string{
-		0: "1 lock ●●●●●●●●● 9/9 up, quorum 5",
-		2: "3 locks 1 SPLIT 1 PARTIAL ●●●●●●●●● 9/9 up, quorum 5",
-		4: "5 locks 1 SPLIT 1 NO-EXPIRY 1 PARTIAL 1 DEGRADED 9/9 up, quorum 5",
+		0: "1 held ●●●●●●●●● 9/9 up, quorum 5",
+		2: "1 held 1 SPLIT 1 PARTIAL ●●●●●●●●● 9/9 up, quorum 5",
+		4: "3 held 1 SPLIT 1 NO-EXPIRY 1 PARTIAL 1 DEGRADED 9/9 up, quorum 5",
 	} {
 		s := newScreen(t, 80, 24, plain, Config{})
 		s.load(withHealthyLock(9, problems[:n:n]...))

@@ -41,7 +41,7 @@ func TestWhatMayBeDataIsNoTrouble(t *testing.T) {
 	s, snap := newScreen(t, 80, 24, plain, Config{}), incident()
 	snap.Locks = refs(append(several(2), lockOf("a:lock", "hhoof", inspect.Split, time.Minute, inspect.Perhaps))...)
 	s.load(snap)
-	s.wantShown("2 locks  ", "and 1 possible lock", "? PERHAPS      a:lock")
+	s.wantShown("2 held  ", "and 1 possible lock", "? PERHAPS      a:lock")
 	if snap.Locks[2].Status().Problem() || s.app.locks.IDs[2].Key != "a:lock" {
 		t.Errorf("it is trouble, or not last:\n%s", s.view())
 	}

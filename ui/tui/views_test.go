@@ -21,7 +21,7 @@ func TestNoFindingsIsNotSaidOfWhatCannotBeSeen(t *testing.T) {
 	for name, c := range map[string]struct {
 		snap inspect.Snapshot
 		want string
-	}{"well": {nothing(), "No findings for 0 locks on 5 nodes."}, "blind": {unreached(), " unknown: too few nodes are readable"}} {
+	}{"well": {nothing(), "No findings for 0 held locks on 5 nodes."}, "blind": {unreached(), " unknown: too few nodes are readable"}} {
 		t.Run(name, func(t *testing.T) {
 			v := &findingview.View{}
 			v.Load(&c.snap, t0)()()
@@ -225,7 +225,7 @@ func TestWhatIsNotKnownIsNotSaidToBeNone(t *testing.T) {
 		s.load(unreached())
 		for _, key := range []string{"1", "3", "6"} {
 			s.press(key)
-			s.mustNotShow("0 locks", "Holders[0]", "Findings[0]", "No locks are held", "No locks found", "No events since", "Nothing is found")
+			s.mustNotShow("0 locks", "0 held", "Holders[0]", "Findings[0]", "No locks are held", "No locks found", "No events since", "Nothing is found")
 		}
 	}
 }

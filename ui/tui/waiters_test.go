@@ -258,10 +258,12 @@ func TestHotLockKeepsItsRowAndRaisesNoAlarm(t *testing.T) {
 		s := &serverScreen{testScreen: newScreen(t, 80, 24, plain, Config{}), test: t}
 		s.load(onNodes(5, plainLock("lock:b", "hhhhh", time.Minute), l))
 		word := "HELD"
+		count := "2 held"
 		if state == inspect.Expired {
 			word = "FREE"
+			count = "1 held"
 		}
-		s.want("2 locks", word+" lock:a .* HELD lock:b", "!SPLIT|PARTIAL|EXPIRED")
+		s.want(count, word+" lock:a .* HELD lock:b", "!SPLIT|PARTIAL|EXPIRED")
 		s.press("down")
 		s.want("This lock changes hands", "!Stop")
 	}
@@ -278,7 +280,7 @@ func TestHeaderCountsTheWaitersOfAllLocks(t *testing.T) {
 	long, short := awaited("lock:a", 2, 12*time.Second), awaited("lock:b", 3, 2*time.Second)
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(onNodes(5, short))
-	s.mustShow("1 lock   3 clients waiting", "NO PROBLEMS")
+	s.mustShow("1 held   3 clients waiting", "NO PROBLEMS")
 	s.load(onNodes(5, long, short))
-	s.mustShow("2 locks   5 clients waiting, longest 12s", "> ● HELD suspect  lock:a")
+	s.mustShow("2 held   5 clients waiting, longest 12s", "> ● HELD suspect  lock:a")
 }

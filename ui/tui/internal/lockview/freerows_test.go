@@ -22,11 +22,11 @@ func TestARowThatOutlivesItsLockShowsTheNodesAsTheyAreNow(t *testing.T) {
 	}
 }
 
-func TestFreeRowsAreCountedAlsoFarFromTheScreen(t *testing.T) {
+func TestFreeRowsAreNotCountedAsHeld(t *testing.T) {
 	locks := append(groupOfLocks("job", 100), endedLock("z:a", 0), endedLock("z:b", 0))
 	v := new(View)
 	show(v, snapshotAt(1, locks...), 80, 24)
-	if len(v.Rows) != 102 || v.counts.Rows.Locks != 102 {
-		t.Errorf("%d rows, %+v", len(v.Rows), v.counts.Rows)
+	if len(v.Rows) != 102 || v.counts.Held != 100 {
+		t.Errorf("%d rows, %d held", len(v.Rows), v.counts.Held)
 	}
 }

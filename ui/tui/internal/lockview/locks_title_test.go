@@ -37,7 +37,7 @@ func TestTheTitleCutsNoPattern(t *testing.T) {
 func TestTheTitleCountsTheLocksOnlyIfTheHeaderDoesNot(t *testing.T) {
 	v := new(View)
 	s := snapshotAt(1, heldLock("lock:a"), endedLock("lock:b", 0), endedLock("lock:c", 0))
-	for isZoomed, want := range map[bool]string{false: "Locks in lock:*", true: "1 lock in lock:*"} {
+	for isZoomed, want := range map[bool]string{false: "Locks in lock:*", true: "1 held in lock:*"} {
 		sc := show(v, s, 80, 24)
 		sc.Layout = screen.NewLayout(80, 24, isZoomed)
 		title, _, _ := v.lines(sc, 80, 20)

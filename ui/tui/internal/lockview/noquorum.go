@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
 )
@@ -45,6 +46,19 @@ func hasLapsed(l *inspect.Lock, now time.Time) bool {
 	end, _ := l.LeaseEnd()
 	left, expires := end.Remaining(now)
 	return expires && left <= 0
+}
+
+// withoutUnverifiedFree returns the locks of a snapshot, but no free lock of which too few nodes are readable. A client
+// that reaches the others may have acquired it since. Like any other key that is not seen, it has no row.
+func withoutUnverifiedFree(s *inspect.Snapshot) []*inspect.Lock {
+	failed := words.Failed(s.Target)
+	if len(s.Target.Nodes)-len(failed) >= s.Target.Needed() || len(failed) == 0 {
+		return s.Locks
+	}
+	return slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool {
+		isFree := l.State == inspect.Expired && (ended(l) || lockinfo.IsFree(l))
+		return isFree && lockinfo.HasTooFewNodes(s.Target, l)
+	})
 }
 
 // withoutEmptyGroups drops the empty row of each group that has another one. Without a quorum, no lock is healthy.

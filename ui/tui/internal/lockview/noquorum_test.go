@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -102,5 +103,54 @@ func TestWithoutAQuorumAGroupHasOneRowForItsExpiredHolds(t *testing.T) {
 	slices.Sort(names)
 	if !slices.Equal(names, []string{"leader", "order:*", "order:1001", "order:1002"}) {
 		t.Error(names)
+	}
+}
+
+func TestNoRowIsFreeWhileTooFewNodesAreReadable(t *testing.T) {
+	cluster := tuitest.Fresh(5).Target
+	cluster.Topology = inspect.Cluster
+	cluster.Quorum = 1
+	withDown := func(shard int) inspect.Target {
+		target := cluster
+		target.Nodes = slices.Clone(cluster.Nodes)
+		target.Nodes[shard].State = inspect.NodeDown
+		return target
+	}
+	sentinel := inspect.Target{Topology: inspect.Sentinel, Quorum: 1, Nodes: tuitest.Fresh(0).Target.Nodes[:1]}
+	for name, c := range map[string]struct {
+		target  inspect.Target
+		answers string
+		isFree  bool
+	}{
+		"a bare quorum":       {tuitest.Fresh(3).Target, "fffuu", true},
+		"no quorum":           {tuitest.Fresh(2).Target, "ffuuu", false},
+		"an earlier read":     {tuitest.Fresh(2).Target, "fffff", false},
+		"its shard":           {withDown(0), "f", false},
+		"another shard":       {withDown(1), "f", true},
+		"the primary is down": {sentinel, "f", false},
+	} {
+		for _, source := range []string{"", "state:free"} {
+			l := tuitest.LockOf("lock:a", c.answers, inspect.Expired, 0)
+			l.History = []inspect.Event{{At: l.GoneAt, Kind: inspect.Released}}
+			v := &View{Filter: filter.Parse(source), MovedAt: after(0)}
+			s := snapshotAt(0, &l)
+			s.Target = tuitest.Fresh(5).Target
+			show(v, s, 80, 24) // the row is selected
+			s.Target = c.target
+			table := strings.Join(tableLines(v, show(v, s, 80, 24)), "\n")
+			if strings.Contains(table, "FREE") != c.isFree {
+				t.Errorf("%s, filter %q:\n%s", name, source, table)
+			}
+		}
+	}
+}
+
+func TestAGroupCountsNoHealthyLocksWithoutAQuorum(t *testing.T) {
+	for up, want := range map[int]string{3: "0 locks without a problem", 2: "cannot tell how many"} {
+		s := tuitest.Fresh(up)
+		head := groupPanel(tuitest.ContextOf(&s, 80, 24), &GroupRow{Pattern: "lock:order:*"}).brief.Head
+		if !strings.Contains(string(head.Text), want) {
+			t.Errorf("%d nodes up: %q", up, head.Text)
+		}
 	}
 }

@@ -79,7 +79,7 @@ func TestAQuietGroupComesLastAndIsCounted(t *testing.T) {
 	}
 	v.Move(len(v.Rows))
 	shown := slices.Concat(sc.Header(), v.Render(sc))
-	for _, want := range []string{"72 locks  ", "and 300 possible locks", "60 locks", "  300 possible"} {
+	for _, want := range []string{"72 held  ", "and 300 possible locks", "60 locks", "  300 possible"} {
 		tuitest.LineWith(t, shown, want)
 	}
 }

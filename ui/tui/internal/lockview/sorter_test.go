@@ -65,12 +65,6 @@ func TestIncrementalArrangementEqualsOneFromScratch(t *testing.T) {
 			o := v.Arrangement(s, random.IntN(8) == 0)
 			got := o.Arrange()
 			rows, counts := arrangeFromScratch(o, got.cases)
-			for _, i := range rows {
-				if ended(s.Locks[i]) && s.Locks[i].Sure() {
-					counts.Rows.Locks++
-					counts.Rows.Gone--
-				}
-			}
 			ids := fn.Map(rows, func(i int) inspect.ID { return s.Locks[i].ID })
 			if !reflect.DeepEqual(got.Counts, counts) {
 				t.Fatalf("seed %d, snapshot %d: counts\n got %+v\nwant %+v", seed, s.Seq, got.Counts, counts)
