@@ -6,8 +6,8 @@ import (
 	"dlock/inspect"
 )
 
-// quorumLost reports whether too few nodes vote, even if those that dlock cannot read all do.
-func quorumLost(s *inspect.Snapshot) bool {
+// QuorumLost reports whether too few nodes vote, even if those that dlock cannot read all do.
+func QuorumLost(s *inspect.Snapshot) bool {
 	possible := s.Voting() + s.Target.Unreadable()
 	for i := range s.Target.Nodes {
 		if s.Target.Nodes[i].State == inspect.NodePending {
@@ -20,7 +20,7 @@ func quorumLost(s *inspect.Snapshot) bool {
 // timeWithoutQuorum returns how much of the time between two snapshots had no quorum. If the exporter was
 // paused, only the beginning counts, since the rest was not observed.
 func timeWithoutQuorum(before, now *inspect.Snapshot) time.Duration {
-	if before == nil || !quorumLost(before) {
+	if before == nil || !QuorumLost(before) {
 		return 0
 	}
 	return max(0, min(now.At.Sub(before.At), 2*before.Interval+2*time.Second))

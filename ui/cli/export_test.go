@@ -147,7 +147,7 @@ func TestExport(t *testing.T) {
 	}
 	e := x.stop()
 	harness.WantCode(t, e, exit.OK)
-	harness.WantSilentStderr(t, e)
+	harness.WantPhrases(t, e.Err, `msg="node unreachable" node=n1`, `msg="quorum lost" voting=1 needed=3`)
 	if len(e.ReadOnly) != 1 || !e.ReadOnly[0] {
 		t.Error("the nodes were not opened read-only")
 	}
@@ -374,9 +374,11 @@ func TestExportOnNodes(t *testing.T) {
 		_, body := x.get("/metrics")
 		labtest.Promtool(t, body, "check", "metrics")
 	})
-	if code, stderr := x.end(); code != exit.OK || stderr != "" {
+	code, stderr := x.end()
+	if code != exit.OK || strings.Count(stderr, "\n") != 1 {
 		t.Errorf("exit code %d, %s", code, stderr)
 	}
+	harness.WantPhrases(t, stderr, `msg="node unreachable" node=n3`)
 }
 
 // An exporter outlives its nodes: that they are not there is what it is for.
@@ -404,7 +406,7 @@ func TestExportWithoutNodes(t *testing.T) {
 	if code != exit.OK || strings.Count(stderr, "\n") != 2 {
 		t.Errorf("exit code %d, %s", code, stderr)
 	}
-	harness.WantPhrases(t, stderr, "no node reachable: n1", "a node can be read again")
+	harness.WantPhrases(t, stderr, `msg="node unreachable" node=n1`, `msg="node returned" node=n1`)
 }
 
 func TestExportLogsWhichLockWasLost(t *testing.T) {

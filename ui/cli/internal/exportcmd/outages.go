@@ -1,32 +1,24 @@
 package exportcmd
 
 import (
-	"slices"
+	"cmp"
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/problemlog"
+	"dlock/ui/internal/text"
 )
 
-// outageLog writes one line when no node of a deployment can be read, and one when that ends.
-// The metrics show an outage too, but not its cause.
-type outageLog struct {
-	deployment *cmdutil.Factory
-	inOutage   bool
-}
+// longestCause bounds the part of a line that a server chooses.
+const longestCause = 300
 
-func (l *outageLog) observe(s inspect.Snapshot) {
-	d := l.deployment
-	switch {
-	case !l.inOutage && allNodesFailed(s.Target):
-		l.inOutage = true
-		d.Warnf("%s", cmdutil.CompletenessOf(s).Message+d.NoNodeHint())
-	case l.inOutage && s.Target.Up() > 0:
-		l.inOutage = false
-		d.Warnf("a node can be read again")
-	}
-}
-
-func allNodesFailed(t inspect.Target) bool {
-	isPending := func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }
-	return len(t.Nodes) > 0 && t.Up() == 0 && !slices.ContainsFunc(t.Nodes, isPending)
+// newOutageLog adds to a node's error the option that may cure it.
+func newOutageLog(f *cmdutil.Factory, deployment string) *problemlog.Outages {
+	return problemlog.NewOutages(f.Stderr, deployment, func(n inspect.NodeStatus) string {
+		cause := string(text.CleanMax(cmdutil.WithOptionHint(cmp.Or(n.Error, "no reply")), longestCause))
+		if n.RepliesLate {
+			cause += "; if the server is only slow, raise --timeout"
+		}
+		return cause + f.NoNodeHint()
+	})
 }

@@ -7,4 +7,5 @@
 //   - series.go follows a group whose problems are many, but each too short for a line.
 //   - lines.go has the fields of a line, with names and values masked.
 //   - limit.go bounds the lines in a minute.
+//   - outages.go has the lines about the nodes and the quorum, which no number of problems can displace.
 package problemlog

@@ -27,16 +27,20 @@ type Log struct {
 
 // New returns a Log that writes to w, which should not block. deployment is "" without a profile.
 func New(w io.Writer, deployment string) *Log {
-	var handler slog.Handler = slog.NewTextHandler(w, nil)
-	if deployment != "" {
-		handler = handler.WithAttrs([]slog.Attr{slog.String("deployment", deployment)})
-	}
 	return &Log{
-		out:      limiter{handler: handler},
+		out:      limiter{handler: newHandler(w, deployment)},
 		problems: make(map[problemID]*problem),
 		leaders:  make(map[string]*missingLeader),
 		series:   make(map[seriesID]*series),
 	}
+}
+
+func newHandler(w io.Writer, deployment string) slog.Handler {
+	handler := slog.NewTextHandler(w, nil)
+	if deployment == "" {
+		return handler
+	}
+	return handler.WithAttrs([]slog.Attr{slog.String("deployment", deployment)})
 }
 
 // subject is what a problem is about. Statuses with the same subject continue one problem, as when waiters come and go.
