@@ -73,6 +73,41 @@ func TestTheTourRefersToTheStepOnFencingByItsNumber(t *testing.T) {
 	}
 }
 
+// An acquisition returns at the quorum, so the other nodes may still have the short TTL of the handover.
+func TestAHandoverIsShownWithTheSameTTLOnAllNodes(t *testing.T) {
+	t.Parallel()
+	tour, err := demo.StartTour(t.Context(), demo.TourConfig{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = tour.Close() })
+	for range 10 {
+		seen, err := tour.Do(t.Context(), stepNamed("refuse"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		votes := seen.Moments[len(seen.Moments)-1].Votes
+		if slices.ContainsFunc(votes, func(v demo.NodeVote) bool { return v.Left < 10*time.Second }) {
+			t.Fatalf("the votes are %+v", votes)
+		}
+	}
+}
+
+func TestTwoVotesMeanTheSameInBothStepsThatHaveThem(t *testing.T) {
+	t.Parallel()
+	lost, quarantined := stepNamed("no-quorum"), stepNamed("quarantine")
+	seen := tourThrough(t, demo.TourConfig{}, []int{lost, quarantined})
+	if t.Failed() {
+		return
+	}
+	last := len(seen[quarantined].Lines) - 1
+	before, after := seen[lost].Moments[0].Roles[0], seen[quarantined].Moments[last].Roles[0]
+	line := seen[quarantined].Lines[last]
+	if before != after || !strings.Contains(line, fmt.Sprintf("as in step %d.", lost+1)) {
+		t.Errorf("Alice is %+v and then %+v: %s", before, after, line)
+	}
+}
+
 func seenTexts(seen demo.Seen) []string {
 	texts := append([]string{seen.Title, seen.Text}, seen.Lines...)
 	for _, m := range seen.Moments {

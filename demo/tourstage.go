@@ -64,6 +64,13 @@ func (s *stage) settle(ttl time.Duration, more ...lockcore.Option) {
 	s.read(s.nodes, strings.Repeat("a", len(s.nodes)))
 }
 
+// awaitLongTTL waits until the holder has claimed its whole TTL on all nodes. A handover gives only a short one,
+// and the nodes beyond the quorum get the claim after the acquisition has returned.
+func (s *stage) awaitLongTTL() {
+	isShort := func(n stageNode) bool { return n.client.PTTL(s.ctx, s.key()).Val() < longLease/2 }
+	s.until("the whole TTL on all nodes", func() bool { return !slices.ContainsFunc(s.nodes, isShort) })
+}
+
 // onBareQuorum has Alice acquire the lock on the first three nodes alone.
 func (s *stage) onBareQuorum(ttl time.Duration) {
 	s.partition(s.alice, s.need)

@@ -70,6 +70,7 @@ func showRefusal(s *stage) {
 
 	s.release(s.alice)
 	s.do(func() error { return <-got })
+	s.awaitLongTTL()
 	s.is("alice", "DONE", "")
 	s.holds("bob", "")
 	s.end("bbbbb", "Alice releases the lock, and the nodes grant it to Bob.")
@@ -221,10 +222,11 @@ func showQuarantine(s *stage) {
 	s.loseData()
 	s.refused()
 	s.stillHolds(s.alice) // or the refusal proves nothing
-	s.holds("alice", "lock still valid")
+	s.is("alice", "CANNOT RENEW", "lock held until its TTL expires")
 	s.is("bob", "REJECTED", "quorum not reached")
-	s.end("aaq--", "Bob tries to acquire the lock. n3 is empty, so it is quarantined. "+
-		"Two votes are not a quorum, so he deletes his keys.")
+	s.end("aaq--", "Bob gets only two votes, since n3 is quarantined, and deletes his keys. "+
+		"Alice's two votes cannot renew her lock, as in step 9. "+
+		"But a quorum granted it, so she holds it until its TTL expires.")
 }
 
 func showTwoSteps(s *stage) {
