@@ -131,6 +131,7 @@ type Demo struct {
 	operator *client // what faults and clean-up are done with
 	checker  checker
 	history  history
+	waits    sceneWaits
 	// shared has the lockers of [Config.SharedLocker]. It does not change once workers run.
 	shared map[Mode]*lockcore.Locker
 

@@ -102,7 +102,7 @@ func (s Status) Shows(x Scene) bool {
 }
 
 // SetScene brings the demo into a scene. A sale always starts again. Otherwise only what differs changes,
-// so that the user sees the same workers go on.
+// so that the user sees the same holders go on. The workers that wait choose another job.
 func (d *Demo) SetScene(ctx context.Context, x Scene) error {
 	d.switching.Lock()
 	defer d.switching.Unlock()
@@ -112,6 +112,7 @@ func (d *Demo) SetScene(ctx context.Context, x Scene) error {
 	if x.Sale || !d.Status().Runs(x) {
 		err = d.playAfterHealing(ctx, x, isOther)
 	} else {
+		d.waits.endAll()
 		err = d.healThose(ctx, isOther)
 	}
 	if err != nil {

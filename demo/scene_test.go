@@ -108,3 +108,31 @@ func TestTheScenesLeadToASaleThatSells(t *testing.T) {
 		})
 	}
 }
+
+// The next scene keeps the faults, so only the change of scene can end these waits.
+func TestASceneEndsTheWaitsOfTheOneBefore(t *testing.T) {
+	t.Parallel()
+	scenes := demo.Scenes(demo.DefaultNodes)
+	for _, x := range []demo.Scene{scenes[1], scenes[3]} {
+		d := run(t, demo.Config{Kind: lab.Embedded, Workers: 3, Resources: 1, TTL: 2 * time.Second})
+		enterScene(t, d, x)
+		canWork := func(w demo.Worker) bool { return w.State != demo.Waiting && w.State != demo.Crashed }
+		before := until(t, d, "all workers to be blocked", func(s demo.Status) bool {
+			isBlocked := x.Name != demo.SceneStuck || s.Stuck.Held()
+			return isBlocked && !slices.ContainsFunc(s.Workers, canWork)
+		})
+
+		enterScene(t, d, x)
+		after := until(t, d, "new waits", func(s demo.Status) bool {
+			for i, w := range before.Workers {
+				if w.State == demo.Waiting && s.Workers[i].Since.Equal(w.Since) {
+					return false
+				}
+			}
+			return true
+		})
+		if after.Table[0].GaveUp > 0 || after.Table[0].Failed > before.Table[0].Failed {
+			t.Errorf("in %q, the ended waits count as failures: %+v", x.Name, after.Table[0])
+		}
+	}
+}

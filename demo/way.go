@@ -18,7 +18,7 @@ import (
 
 // way is a mode at work: it lets a worker into a resource, runs visit, and lets it
 // out again. ctx ends the waiting; patience, if not 0, bounds it. The error is that
-// of visit, or says why the worker did not get in: errGaveUp, or that of ctx.
+// of visit, or says why the worker did not get in: errGaveUp, errSceneChanged, or that of ctx.
 type way func(ctx context.Context, w *worker, resource, item string, patience time.Duration, visit func(context.Context, inside) error) error
 
 // inside is what a worker has while it is inside a resource.
@@ -173,6 +173,8 @@ func (w *worker) acquire(ctx context.Context, resource string, ttl, patience tim
 	if err != nil {
 		return nil, err
 	}
+	ctx, done := w.demo.waits.begin(ctx, w)
+	defer done()
 	refused := func(_ string, reason error) { w.blocked(ctx, resource, reason) }
 	renewed := func(_ string, _ time.Duration, err error) {
 		if err == nil {
@@ -185,6 +187,8 @@ func (w *worker) acquire(ctx context.Context, resource string, ttl, patience tim
 	switch {
 	case err == nil:
 		return lock, nil
+	case errors.Is(context.Cause(ctx), errSceneChanged):
+		return nil, errSceneChanged
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	}

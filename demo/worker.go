@@ -137,6 +137,7 @@ func (w *worker) turn(ctx context.Context) error {
 			t.GaveUp++
 		case errors.Is(err, errCrashed):
 			t.Died++
+		case errors.Is(err, errSceneChanged):
 		case ctx.Err() == nil && !lost(err):
 			t.Failed++
 		}
