@@ -19,6 +19,7 @@ func (a *App) arrangement(s inspect.Snapshot, fresh bool) lockview.Arrangement {
 	if len(s.Locks) < manyLocks && !mayLackHolds { // it reads each lock, in the event loop
 		s = a.locks.WithFreeLocks(s)
 	}
+	s = a.locks.WithNarratedLocks(s)
 	return a.locks.Arrangement(a.dismissed.apply(a.mutes.apply(s, a.locks.Folds)), !fresh && (a.asking() || a.locks.CursorJustMoved(a.now)))
 }
 

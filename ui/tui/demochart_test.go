@@ -35,7 +35,7 @@ func TestDemoChart(t *testing.T) {
 		"two holders":             {demoPaused(), "", `mail:digest:tue .*z+×▲+`},
 		"a crashed holder":        {crashed(1), "", `worker-4, crashed ━+▸`},
 		"its lock expires":        {crashed(-2), "", `crashed ━+×`},
-		"the waiters":             {demoWell(), "", `▸  w3 w8 w6 `},
+		"waiters without a queue": {naive, "", `  w3 w8 w6 `},
 		"waiters without quorum":  {longWithoutQuorum, "", `mail:digest:tue +▄+ no quorum ▄+  w3 w8 w6 `},
 		"a stale write":           {demoWoken(false), "5", `z×w3━+▸.*\n.*two holders +w4z+!`},
 		"a rejected write":        {demoWoken(true), "5", `two holders +w4z+R`},

@@ -22,6 +22,9 @@ func TestTheDemoHasTheTableOfTheLiveView(t *testing.T) {
 
 		cells := func(table []string) (all []string) {
 			for _, row := range table {
+				if s.app.screenContext().LanesListWaiters { // the last column then differs on purpose
+					row = string([]rune(row)[:len([]rune(row))-len("WAITERS      ")])
+				}
 				all = append(all, strings.Fields(strings.ReplaceAll(row[2:], "lock:", ""))...)
 			}
 			return all
@@ -89,7 +92,7 @@ func TestTheDemoHasARowAndALaneForEachLock(t *testing.T) {
 				t.Errorf("%s is not there twice:\n%s", name, s.view())
 			}
 		}
-		s.mustShow("WAITERS", "▸  w3 w8 w6")
+		s.mustShow("WAITERS", "▮▮▮")
 	}
 }
 

@@ -30,6 +30,6 @@ func TestTheLockOfASaleIsOneKeyAway(t *testing.T) {
 			s.mustShow("●●●●●", "ACCEPTED")
 		}
 		s.press("1")
-		s.mustShow("sale:phone:1", "worker-4", "WAITERS", "w1 w2 w3", "esc demo")
+		s.mustShow("sale:phone:1", "worker-4", "WAITERS", "▮▮▮", "esc demo")
 	}
 }

@@ -42,9 +42,13 @@ func (a *App) viewHelpKeys() (all []helpview.Key) {
 			if b.group != g || b.label == "" || !b.worksIn(a.view) || !a.offers(b.name) {
 				continue
 			}
+			triggers := b.triggersIn(a.view)
+			if a.view == a.home {
+				triggers = a.keys.triggersAtHome(b, a.home)
+			}
 			all = append(all, helpview.Key{
 				Group:  b.helpHeading(a.view),
-				Keys:   keysText(&a.styles.Glyph, b.triggersIn(a.view)...),
+				Keys:   keysText(&a.styles.Glyph, triggers...),
 				Label:  b.label,
 				Name:   b.name,
 				WhyOff: b.whyOff(a),

@@ -34,6 +34,11 @@ func (a *App) onKey(k draw.Key) cmd {
 		return a.keys.named("suspend").press(a) // it types nothing
 	}
 
+	atHome := a.keys.lookupAtHome(k.Name)
+	if atHome != nil && a.showsOnlyHome() && !k.Paste {
+		return atHome.press(a)
+	}
+
 	slash := k.Name == "/" || k.Name == "f4"
 	menuIsOnTop := a.menu != nil && a.help == nil
 	switch {
@@ -78,6 +83,12 @@ func (a *App) onKey(k draw.Key) cmd {
 		return b.inHelp(a)
 	}
 	return nil
+}
+
+// showsOnlyHome reports whether the first screen has the keyboard.
+func (a *App) showsOnlyHome() bool {
+	isCovered := a.dialog.Open() || a.menu != nil || a.help != nil || a.muteQuestion != nil
+	return a.view == a.home && !isCovered && !a.typing()
 }
 
 // typing reports whether the filter or the command line is open.

@@ -41,6 +41,8 @@ type binding struct {
 	in view
 	// notIn are the views in which one of the keys does something else.
 	notIn map[string]view
+	// homeKeys work only on the first screen, while nothing is open above it. There they come before all others.
+	homeKeys []string
 	// group and label are for the help screen, which lists no binding without a label.
 	group group
 	label text.Safe
@@ -112,6 +114,19 @@ type keyMap []*binding
 // any view. Both return nil where there is none.
 func (m keyMap) lookup(v view, key string) *binding {
 	return fn.Find(m, func(b *binding) bool { return b.worksIn(v) && slices.Contains(b.keys, key) && b.notIn[key]&v == 0 })
+}
+
+// lookupAtHome finds the binding that has a key among its homeKeys, or nil.
+func (m keyMap) lookupAtHome(key string) *binding {
+	return fn.Find(m, func(b *binding) bool { return slices.Contains(b.homeKeys, key) })
+}
+
+// triggersAtHome is [binding.triggersIn] for the first screen.
+func (m keyMap) triggersAtHome(b *binding, home view) []string {
+	own := *b
+	own.keys = slices.DeleteFunc(slices.Clone(b.keys), func(key string) bool { return m.lookupAtHome(key) != nil })
+	own.keys = append(own.keys, b.homeKeys...)
+	return own.triggersIn(home)
 }
 
 func (m keyMap) named(name string) *binding {

@@ -80,6 +80,10 @@ func keyEntries(m keyMap) (entries []keyEntry) {
 				}
 				keys = append(keys, written)
 			}
+			if len(b.homeKeys) > 0 {
+				atHome := strings.ReplaceAll(string(keysText(glyphs, b.homeKeys...)), " ", "` `")
+				keys = append(keys, "(on the first screen also `"+atHome+"`)")
+			}
 			entries = append(entries, keyEntry{g, b.in, strings.Join(keys, " ") + " " + string(b.label)})
 		}
 	}

@@ -232,8 +232,6 @@ func (a *App) back() cmd {
 	case a.returnsToDemo():
 		a.conf.Switch()
 		return quit
-	case a.showsSale():
-		return a.ask(a.demo.LeaveSale())
 	case a.view == a.home:
 		a.tell("already at the top level; press q to quit")
 	default:
@@ -244,7 +242,7 @@ func (a *App) back() cmd {
 
 func (a *App) nothingToUndo() bool {
 	hasMarks := a.view == viewLocks && a.marked() > 0
-	isAtTopLevel := a.view == a.home && !a.returnsToDemo() && !a.showsSale()
+	isAtTopLevel := a.view == a.home && !a.returnsToDemo()
 	isAdjusted := a.zoom || a.narrowed() || hasMarks || a.hidesExplanation()
 	return isAtTopLevel && !isAdjusted
 }
@@ -255,7 +253,7 @@ func (a *App) backToDemoHint() text.Safe {
 	switch {
 	case a.zoom || a.narrowed() || hasMarks:
 		return ""
-	case a.returnsToDemo(), a.showsSale():
+	case a.returnsToDemo():
 		return "demo"
 	case a.view == a.home:
 		return fn.OnlyIf(a.hidesExplanation(), "explanation")

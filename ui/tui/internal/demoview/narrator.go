@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"dlock/demo"
 	"dlock/lockcore"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lanes"
@@ -14,6 +15,8 @@ import (
 )
 
 // This file has what the demo adds to the view of locks, as its [screen.Narrator].
+
+const lanesTitle = "Critical sections"
 
 // HasLocks reports whether the view of locks can be the first screen. A sale, and a mode whose locks dlock
 // cannot read, have the workers' view in its place.
@@ -66,9 +69,33 @@ func (v *View) explanationLines(sc *screen.Context, h int) []string {
 	return draw.Fill(v.shortExplanation(sc, h), sc.Layout.Width, h)
 }
 
-// Lanes draws the true critical sections in the place of the polled holds, and after each lane the workers that
-// wait. No node knows those in a mode without a queue, or while the quorum is lost.
-func (v *View) Lanes(keys []string, nodes lanes.Chart, charts []lanes.Chart, o lanes.Options) (text.Safe, lanes.Picture) {
+// Keys names the locks of the scenes. Other scenarios and larger demos may have groups that the table folds.
+func (v *View) Keys() (keys []string) {
+	m := &v.shown
+	hasFewLocks := m.Scenario.Name == demo.Scenarios[0].Name && len(m.Locks) <= demo.DefaultResources
+	if !hasFewLocks || !m.modeInfo.Lock {
+		return nil
+	}
+	for _, name := range m.Locks {
+		keys = append(keys, lockcore.Key(lockcore.DefaultPrefix, name))
+	}
+	return keys
+}
+
+// ListsWaiters reports whether only the workers know who waits. A queue is whole only on a quorum of the nodes,
+// and the waiters of a lock without a queue show only in a trace.
+func (v *View) ListsWaiters(sc *screen.Context) bool {
+	m := &v.shown
+	lacksQuorum := m.noQuorum() || words.QuorumLost(sc.Target())
+	lacksQueues := !m.queues() && !sc.Tracing
+	return m.modeInfo.Locks() && (lacksQuorum || lacksQueues)
+}
+
+// Lanes draws the true critical sections in the place of the polled holds. The workers that wait follow each lane
+// while the table cannot show them.
+func (v *View) Lanes(
+	sc *screen.Context, keys []string, nodes lanes.Chart, charts []lanes.Chart, o lanes.Options,
+) (text.Safe, lanes.Picture) {
 	m := &v.shown
 	charts = slices.Clone(charts)
 	waiting := make([][]string, len(charts))
@@ -94,17 +121,20 @@ func (v *View) Lanes(keys []string, nodes lanes.Chart, charts []lanes.Chart, o l
 		named = 5
 		span = 20 * time.Second
 	}
-	o.Width -= len(" w4")*named + len("  +10")
 	o.LabelWidth = chartLabelWidth
 	o.Span = min(span, m.chartSpan())
 	o.Since = time.Time{}
+	if !sc.LanesListWaiters {
+		return lanesTitle, lanes.Strips(nodes, charts, o)
+	}
 
+	o.Width -= len(" w4")*named + len("  +10")
 	p := lanes.Strips(nodes, charts, o)
 	p.Axis = lanes.Line{{Text: text.Fit(p.Axis.Text(), o.Width) + "  waiting"}}
 	for i, workers := range waiting {
 		p.Rows[i].Line = withWaiters(p.Rows[i].Line, o.Width+1, workers, named)
 	}
-	return "Critical sections", p
+	return lanesTitle, p
 }
 
 // hasKey reports whether this is the lock's key in Redis, or its path in a lock service.

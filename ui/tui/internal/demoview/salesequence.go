@@ -1,7 +1,6 @@
 package demoview
 
 import (
-	"cmp"
 	"slices"
 
 	"dlock/demo"
@@ -22,14 +21,6 @@ func isSaleOf(x demo.Scene, m demo.Mode, faults string) bool {
 
 // InSale reports whether the scenario is the flash sale.
 func (v *View) InSale() bool { return isSale(&v.Latest) }
-
-// LeaveSale returns to the scenario from before the sale. It is the zero action during a change.
-func (v *View) LeaveSale() Action {
-	if v.IsChanging() {
-		return Action{}
-	}
-	return Action{Scenario: cmp.Or(v.beforeSale, demo.Scenarios[0].Name)}
-}
 
 func (m *demoStatus) salesPanel(sc *screen.Context) panel {
 	w := sc.Layout.Inner()

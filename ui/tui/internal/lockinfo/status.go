@@ -13,7 +13,9 @@ const Free = "free"
 // RowStatus is the status in a lock's row. A hot lock is held or free, as the last refresh found it.
 func RowStatus(l *inspect.Lock) inspect.Status {
 	s := lockdesc.InLiveView(lockdesc.StatusOf(l))
-	if s.Name == inspect.StatusHeld && l.State == inspect.Expired {
+	isBetweenHolds := s.Name == inspect.StatusHeld && l.State == inspect.Expired
+	hasNoKnownHold := s.Name == inspect.StatusExpired && l.GoneAt.IsZero() && len(l.Owners) == 0
+	if isBetweenHolds || hasNoKnownHold {
 		return inspect.Status{Name: inspect.StatusReleased}
 	}
 	return s

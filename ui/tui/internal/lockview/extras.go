@@ -23,11 +23,13 @@ type Extras struct {
 func (v *View) IsNarrated() bool { return v.Narrator != nil && v.NothingChosen() }
 
 // strips draws a lane for each row.
-func (v *View) strips(rows []row, nodes lanes.Chart, charts []lanes.Chart, o lanes.Options) (title text.Safe, p lanes.Picture) {
+func (v *View) strips(
+	sc *screen.Context, rows []row, nodes lanes.Chart, charts []lanes.Chart, o lanes.Options,
+) (title text.Safe, p lanes.Picture) {
 	if v.Narrator == nil {
 		return "Holds", lanes.Strips(nodes, charts, o)
 	}
-	return v.Narrator.Lanes(fn.Map(rows, row.lockKey), nodes, charts, o)
+	return v.Narrator.Lanes(sc, fn.Map(rows, row.lockKey), nodes, charts, o)
 }
 
 // lockKey is "" for the row of a group.

@@ -12,8 +12,10 @@ import (
 type Narrator interface {
 	// Panel replaces the summary. It stays until the user chooses a row, also while a lock has a problem.
 	Panel(sc *Context) Panel
-	// Lanes replaces [lanes.Strips], and has the same rows. keys has the lock of each chart, or "" for a group.
-	Lanes(keys []string, nodes lanes.Chart, charts []lanes.Chart, o lanes.Options) (title text.Safe, p lanes.Picture)
+	// Lanes replaces [lanes.Strips] with a title and the same rows. keys has the lock of each chart, or "" for a group.
+	Lanes(sc *Context, keys []string, nodes lanes.Chart, charts []lanes.Chart, o lanes.Options) (text.Safe, lanes.Picture)
+	// Keys names the locks that always have a row, also while no reachable node stores them.
+	Keys() []string
 }
 
 // Panel is a text below or beside the table of locks.

@@ -1,0 +1,71 @@
+package lockview
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/internal/words"
+)
+
+// The locks that a narrator names always have a row. A snapshot lists only those that a node has stored lately.
+
+func (v *View) narratedKeys() []string {
+	if v.Narrator == nil {
+		return nil
+	}
+	return v.Narrator.Keys()
+}
+
+// WithNarratedLocks returns the snapshot with the narrator's locks that no reachable node stores. They are free,
+// or unknown without a quorum.
+func (v *View) WithNarratedLocks(s inspect.Snapshot) inspect.Snapshot {
+	keys := v.narratedKeys()
+	lacksQuorum := words.QuorumLost(s.Target)
+	isScanned := s.Scan.Passes > 0 && !words.Pending(s.Target)
+	if len(keys) == 0 || !s.Target.OnRedis() || !isScanned && !lacksQuorum {
+		return s
+	}
+
+	s.Locks = slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool {
+		return lacksQuorum && words.IsOver(l) && slices.Contains(keys, l.ID.Key)
+	})
+	for _, key := range keys {
+		if slices.ContainsFunc(s.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }) {
+			continue
+		}
+		l := unstoredLock(key, s.Target)
+		at, _ := slices.BinarySearchFunc(s.Locks, l, inspect.CompareLocks)
+		s.Locks = slices.Insert(s.Locks, at, l)
+	}
+	return s
+}
+
+// unstoredLock is what the nodes reply for a key that none of the reachable ones has.
+func unstoredLock(key string, t inspect.Target) *inspect.Lock {
+	l := &inspect.Lock{
+		ID:    inspect.ID{DB: t.DB, Key: key},
+		State: inspect.Expired,
+		Votes: inspect.Votes{Need: t.Quorum, Of: len(t.Nodes)},
+	}
+	if words.QuorumLost(t) {
+		l.State = inspect.Unknown
+	}
+	for _, n := range t.Nodes {
+		l.Copies = append(l.Copies, inspect.Copy{Node: n.Name, Answer: inspect.AnswerFree, SampledAt: n.SampledAt})
+	}
+	updateNodes(l, t.Nodes)
+	return l
+}
+
+// withNarratedRows adds the narrator's locks to the indexes of the free locks that keep their rows.
+func (o *Arrangement) withNarratedRows(kept []int) []int {
+	if len(o.narrated) == 0 {
+		return kept
+	}
+	for i, l := range o.Snap.Locks {
+		if slices.Contains(o.narrated, l.ID.Key) && !slices.Contains(kept, i) {
+			kept = append(kept, i)
+		}
+	}
+	return kept
+}
