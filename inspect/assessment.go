@@ -24,6 +24,7 @@ const (
 	SeemsHung          = judge.SeemsHung
 	SeemsStuck         = judge.SeemsStuck
 	SeemsAbandoned     = judge.SeemsAbandoned
+	SeemsFaulty        = judge.SeemsFaulty
 
 	UnseenWaiters = judge.UnseenWaiters
 

@@ -42,6 +42,7 @@ var rules = []rule{
 		say("No other client can reach quorum in this state. Connect to each node separately to see its holder and release the lock.")},
 	{evidence.FindingUnknown, Medium, stateIs(Unknown), (*Case).incomparableText,
 		say("Identify which program this key belongs to before you rely on the lock.")},
+	{evidence.FindingPartial, Low, (*Case).isStray, (*Case).strayText, (*Case).strayAdvice},
 	{evidence.FindingPartial, Medium, stateIs(Partial), (*Case).partialText, (*Case).partialAdvice},
 
 	// Its flags, and what single nodes have.
@@ -206,7 +207,9 @@ func (c *Case) finding(r *rule) Finding {
 	case evidence.FindingRetaken:
 		f.RenewalsStopped = c.retakenDespiteRenewals()
 	case evidence.FindingDegraded:
-		f.At = c.lackingNodesReturnedAt()
+		f.At = c.lackingNodesQuarantinedAt()
+	case evidence.FindingPartial:
+		f.At = c.strayFoundAt()
 	case evidence.FindingConvoy:
 		f.At = c.stuck.convoyLastSeen()
 	}

@@ -31,6 +31,7 @@ func (t *History) noteFailover(e *Event) {
 		return
 	}
 	past := t.nodes.of(e.Node)
+	past.replacedData = e.At
 	left := past.lastOutage
 	past.report = &failoverReport{Failover: *f, at: e.At, left: left}
 	if !t.logsFailovers() {

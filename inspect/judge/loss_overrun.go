@@ -161,6 +161,7 @@ func (c *Case) mayHaveExpiredFirst(h holder) bool {
 // Counted records a node's counts of evicted and expired keys, and its last flush.
 func (t *History) Counted(node string, f *evidence.Facts) {
 	t.notePromotion(node, f)
+	t.nodes.of(node).readServer(f)
 	t.nodes.of(node).noteCounts(f, t.now)
 }
 

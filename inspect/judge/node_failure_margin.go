@@ -96,7 +96,8 @@ func bareQuorum(locks []*Lock) (f NodeFinding, found bool) {
 	}
 	f.Finding = Finding{
 		ID: evidence.FindingBareQuorum, Severity: Medium, Text: m.String() + ".",
-		Advice: "Do not restart these nodes while the locks are held. Most libraries do not recreate a key that a node has lost.",
+		Advice: "Do not restart these nodes while the locks are held. Most libraries do not recreate a key that a node has lost, " +
+			"so let a leader acquire its lock again.",
 	}
 	f.Nodes = m.voters()
 	return f, true
@@ -105,26 +106,6 @@ func bareQuorum(locks []*Lock) (f NodeFinding, found bool) {
 // lacking lists the nodes that were read and do not store the first owner's token.
 func (l *Lock) lacking() []string {
 	return l.nodes(func(c *Copy) bool { return c.Answer == AnswerFree || c.Answer == AnswerOther })
-}
-
-// lackingNodesReturnedAt is when the last of the nodes that lack the lock came back, if each of them had an outage
-// during the hold; else zero.
-func (c *Case) lackingNodesReturnedAt() (last evidence.Moment) {
-	for n, b := range c.ballots {
-		if a := c.lock.Copies[n].Answer; a != AnswerFree && a != AnswerOther {
-			continue
-		}
-		past := c.past(b)
-		back := past.lastOutage
-		if past.isBack && b.Node.Since.After(back) {
-			back = b.Node.Since
-		}
-		if c.lock.HeldSince.IsZero() || !back.After(c.lock.HeldSince) {
-			return 0
-		}
-		last = max(last, evidence.MomentOf(back))
-	}
-	return last
 }
 
 // unread lists the nodes that are reachable and may store the lock unseen.
@@ -164,7 +145,7 @@ func (c *Case) degradedAdvice() string {
 	occupied := l.nodes(func(c *Copy) bool { return c.Answer == AnswerOther })
 	switch {
 	case !l.restoresCopies():
-		return advice + " The client library might not recreate lost keys."
+		return advice + " The client library might not recreate lost keys, so let a leader acquire the lock again."
 	case len(occupied) > 0:
 		return advice + " The holder cannot get the vote of " + list(occupied) + " until another token there expires or is released."
 	case l.Library == dialect.Dlock:

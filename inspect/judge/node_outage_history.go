@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/timeorder"
 )
 
 // nodeHistory has the outages, evictions and flushes in which one node may have lost locks, and the gaps in which it
@@ -16,8 +17,7 @@ type nodeHistory struct {
 	started time.Time
 	// kept is the time up to which it is known to have kept all writes through its last outage.
 	kept time.Time
-	// isBack is set from its return until the next outage. failover is nil unless it has returned with another primary.
-	isBack   bool
+	// failover is nil unless it has returned with another primary.
 	failover *Failover
 	// report is that of its last failover, while that is shown.
 	report *failoverReport
@@ -31,6 +31,15 @@ type nodeHistory struct {
 	flushed          flush
 	// noExpiry is the last period in which it expired no key.
 	noExpiry evidence.Maybe[period]
+
+	// boot is when its process started, and forgets says that it has no persistence.
+	boot    evidence.Maybe[time.Time]
+	forgets bool
+	// replacedData is the latest time at which it may have been flushed or have failed over.
+	replacedData time.Time
+	// marker is that of dlock's own clients. awaitsAdmission says that only one of those can end its quarantine.
+	marker          evidence.Marker
+	awaitsAdmission bool
 }
 
 type period struct{ from, to time.Time }
@@ -69,14 +78,12 @@ func (h *nodeHistory) noteDown(at time.Time) {
 	h.noteOutage(at)
 	h.downSince = cmp.Or(h.downSince, at)
 	h.started = time.Time{}
-	h.isBack = false
 	h.failover = nil
 }
 
 // noteReturn takes nil if the node has the same primary as before.
 func (h *nodeHistory) noteReturn(failover *Failover) {
 	h.downSince = time.Time{}
-	h.isBack = true
 	h.failover = failover
 }
 
@@ -90,6 +97,25 @@ func (h *nodeHistory) noteEviction(at time.Time) {
 	if at.After(h.evicted.to) {
 		h.evicted.to = at
 	}
+}
+
+// readServer takes the facts that say whether the node may have lost a copy, and whether it votes.
+func (h *nodeHistory) readServer(f *evidence.Facts) {
+	boot := f.At.Add(-f.Uptime.Value)
+	// An uptime has whole seconds, so each read gives a slightly different start.
+	if !h.boot.Known || !f.Uptime.Known || boot.Sub(h.boot.Value).Abs() > startedTogether {
+		h.boot = evidence.Maybe[time.Time]{Value: boot, Known: f.Uptime.Known}
+	}
+	h.forgets = f.Forgets()
+	h.marker = f.Marker
+	h.awaitsAdmission = (&ServerFacts{Facts: *f}).unadmitted()
+
+	// A server does not date its flushes and its promotion, so those from before the first read may be recent.
+	isFirstRead := !h.hasEvictionCount
+	if isFirstRead && (f.Promoted || f.Flushes.Value != evidence.Flushes{}) {
+		h.replacedData = f.At
+	}
+	h.replacedData = timeorder.Later(h.replacedData, f.FlushedBy)
 }
 
 // noteCounts takes the counts of evicted and expired keys, and the last flush.

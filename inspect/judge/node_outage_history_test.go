@@ -19,12 +19,12 @@ func TestANewOutageEndsWhatWasKnownOfTheLastReturn(t *testing.T) {
 	h.noteReturn(new(Failover))
 	h.noteRestart()
 	later := down.Add(time.Minute)
-	if !h.downSince.IsZero() || !h.isBack || h.failover == nil || !h.restartedBefore(later) {
+	if !h.downSince.IsZero() || h.failover == nil || !h.restartedBefore(later) {
 		t.Errorf("after the return: %+v", h)
 	}
 
 	h.noteDown(later)
-	if h.isBack || h.failover != nil || h.restartedBefore(later) || !h.wasAwaySince(later.Add(-time.Second)) {
+	if h.failover != nil || h.restartedBefore(later) || !h.wasAwaySince(later.Add(-time.Second)) {
 		t.Errorf("in the next outage: %+v", h)
 	}
 }

@@ -36,6 +36,7 @@ const (
 	StatusPartial    StatusName = "partial"
 	StatusUnknown    StatusName = "unknown"
 	StatusDegraded   StatusName = "degraded"
+	StatusStray      StatusName = "stray"
 	StatusExpiring   StatusName = "expiring"
 	StatusLongHeld   StatusName = "long-held"
 	StatusHot        StatusName = "hot"
@@ -92,7 +93,9 @@ type statusRule struct {
 }
 
 // ofCopies is the row of a verdict on copies, which has its rules in status_copies.go.
-func ofCopies(v CopyVerdict) statusRule { return statusRule{Status: v.Status(), problem: true} }
+func ofCopies(v CopyVerdict) statusRule {
+	return statusRule{Status: v.Status(), problem: v != CopiesStray}
+}
 
 // statusRules has one row for each status, the worst first. The first row that applies wins.
 var statusRules = []statusRule{
@@ -120,6 +123,7 @@ var statusRules = []statusRule{
 	{Status{StatusLongHeld, false}, false, isHeld, (*Lock).longHeld},
 	{Status{StatusHot, false}, false, isHeld | isInHandoff, (*Lock).Hot},
 	{Status{StatusHeld, false}, false, isHeld, nil},
+	ofCopies(CopiesStray),
 	{Status{StatusPerhaps, false}, false, isUnsure | isGone, (*Lock).possibleLock},
 	{Status{StatusData, false}, false, isUnsure, nil},
 	{Status{StatusNoLock, false}, false, isGone, func(l *Lock) bool { return l.Companion != nil }},

@@ -3,7 +3,9 @@ package judge
 import (
 	"slices"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/timeorder"
 )
 
 // A lock has two verdicts: [Lock.HoldStatus] on its hold and its clients, and [Lock.CopyVerdict] on its copies.
@@ -12,13 +14,14 @@ import (
 // CopyVerdict says whether enough nodes store a lock.
 type CopyVerdict uint8
 
-// The verdicts on copies. With the last three no token is known to have a quorum.
+// The verdicts on copies. With all but the first two, no token is known to have a quorum.
 const (
 	CopiesSufficient CopyVerdict = iota // also of a lock that is free, or changing hands
-	CopiesDegraded                      // a quorum stores the token and no more, although another node is up
+	CopiesDegraded                      // a quorum stores the token and no more, although another node can vote
 	CopiesUnknown
 	CopiesPartial
 	CopiesSplit
+	CopiesStray // a quorum is free, and nothing says that a client relies on the other nodes' token
 )
 
 // CopyVerdict is the verdict on the lock's copies, whatever its holder does.
@@ -26,6 +29,8 @@ func (l *Lock) CopyVerdict() CopyVerdict {
 	switch p := l.presence(); {
 	case p == isHeld && l.lacksReachableVote():
 		return CopiesDegraded
+	case (p == isPartial || p == isGone) && l.hasStrayCopy():
+		return CopiesStray
 	case p == isPartial:
 		return CopiesPartial
 	case p == isUndecided && l.State == Split:
@@ -43,6 +48,7 @@ func (v CopyVerdict) Status() Status {
 		CopiesUnknown:  StatusUnknown,
 		CopiesPartial:  StatusPartial,
 		CopiesSplit:    StatusSplit,
+		CopiesStray:    StatusStray,
 	}
 	return Status{Name: names[v]}
 }
@@ -50,9 +56,54 @@ func (v CopyVerdict) Status() Status {
 // hasQuorum reports whether the copies leave no doubt about who holds the lock.
 func (v CopyVerdict) hasQuorum() bool { return v <= CopiesDegraded }
 
-// lacksReachableVote ignores votes that are missing because of a current or past outage, which affects all
-// locks alike. The finding bare-quorum reports those once.
+// The two rules below read what a step has decided from the time of a finding. Recordings and JSON store that time, so
+// they keep the verdict of their day.
+
+// lacksReachableVote ignores the nodes that are down or in quarantine, which affects all locks alike.
 func (l *Lock) lacksReachableVote() bool {
-	dueToOutage := func(f Finding) bool { return f.ID == evidence.FindingDegraded && f.At != 0 }
-	return l.Has(Degraded) && len(l.lacking()) > 0 && !slices.ContainsFunc(l.Findings, dueToOutage)
+	isExcused := func(f Finding) bool { return f.ID == evidence.FindingDegraded && f.At != 0 }
+	return l.Has(Degraded) && len(l.lacking()) > 0 && !slices.ContainsFunc(l.Findings, isExcused)
+}
+
+// hasStrayCopy is the result of [Case.isStray].
+func (l *Lock) hasStrayCopy() bool {
+	return slices.ContainsFunc(l.Findings, func(f Finding) bool {
+		return f.At != 0 && (f.ID == evidence.FindingPartial || f.ID == evidence.FindingLeftover)
+	})
+}
+
+// lackingNodesQuarantinedAt is when the lock was first seen beside the quarantine of all nodes that lack it. It is zero
+// if one of them votes.
+func (c *Case) lackingNodesQuarantinedAt() (last evidence.Moment) {
+	for n, b := range c.ballots {
+		answer := c.lock.Copies[n].Answer
+		if answer != AnswerFree && answer != AnswerOther {
+			continue
+		}
+		if !c.withholdsVote(b) {
+			return 0
+		}
+		last = max(last, happenedAt(timeorder.Later(c.track.firstSeen().Time(), b.Node.Since)))
+	}
+	return last
+}
+
+// withholdsVote reports whether a node is in quarantine. One that no dlock client has found yet may last forever, while
+// other libraries use the node, so it counts only for dlock's own locks.
+func (c *Case) withholdsVote(b *Ballot) bool {
+	past := c.past(b)
+	awaitsClient := past.awaitsAdmission || past.marker.Missing && c.hasMarkedNode()
+	return c.isInQuarantine(b) || awaitsClient && c.lock.Library == dialect.Dlock
+}
+
+// hasMarkedNode reports whether dlock's own clients use the nodes, so that those can be in quarantine.
+func (c *Case) hasMarkedNode() bool {
+	return slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return c.past(b).marker.There })
+}
+
+// votesDependOnNodes reports whether the verdict on the copies can change while the key does not, as when a quarantine
+// ends or a node evicts other keys.
+func (c *Case) votesDependOnNodes() bool {
+	l := c.lock
+	return c.mayBeStray() || l.Has(Degraded) && c.hasMarkedNode() && len(l.lacking()) > 0
 }

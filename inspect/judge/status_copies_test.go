@@ -170,6 +170,56 @@ func TestAFaultyMinorityDoesNotChangeTheVerdictOnAHold(t *testing.T) {
 	}
 }
 
+func TestABareQuorumIsDegradedOnceTheOtherNodeVotes(t *testing.T) {
+	marked := evidence.Marker{There: true, Run: "old"}
+	own := "f5e34356-bc3e-8003-a4b3-690ec9b384dc/1700000000000000/web-1"
+	for name, c := range map[string]struct {
+		token      string
+		marker     evidence.Marker
+		quarantine time.Duration
+		want       StatusName
+	}{
+		"it has returned empty":            {token: strayValue, want: StatusDegraded},
+		"it is in quarantine":              {token: strayValue, quarantine: time.Minute, want: StatusHeld},
+		"its quarantine has ended":         {token: own, quarantine: time.Second, want: StatusDegraded},
+		"no dlock client has found it":     {token: own, marker: evidence.Marker{Missing: true}, want: StatusHeld},
+		"it has the marker of another run": {token: own, marker: marked, want: StatusHeld},
+		"other libraries ignore a marker":  {token: strayValue, marker: evidence.Marker{Missing: true}, want: StatusDegraded},
+	} {
+		s := newStage(t, 3, Rules{})
+		s.track.Counted("n1", &evidence.Facts{RunID: "old", Marker: marked})
+		stored := storedUntil(c.token, s.now.Add(time.Hour))
+		s.step(free, free, free)
+		s.step(stored, stored, stored)
+		l, _ := s.step(stored, stored, nil)
+		if l.Status().Name != StatusHeld {
+			t.Errorf("%s, while it is down: %s", name, l.Status())
+		}
+
+		s.track.Away("n3", s.now)
+		s.track.Counted("n3", &evidence.Facts{RunID: "new", Marker: c.marker})
+		s.nodes[2].QuarantineEnds = s.now.Add(c.quarantine)
+		s.step(stored, stored, free)
+		l, _ = s.step(stored, stored, free)
+		if l.Status().Name != c.want || s.ruling.Due.After(s.now.Add(time.Second)) {
+			t.Errorf("%s: %s, due in %s", name, l.Status(), s.ruling.Due.Sub(s.now))
+		}
+	}
+}
+
+func TestADegradedLockStillMatchesTheWordsOfItsHold(t *testing.T) {
+	for word, change := range map[string]func(*Lock){
+		"long-held": func(l *Lock) { l.Flags = append(l.Flags, Stuck) },
+		"leaked":    func(l *Lock) { l.Findings = []Finding{{ID: evidence.FindingLeaked}} },
+	} {
+		l := storedOn("hhh..")
+		change(l)
+		if l.Status().Name != StatusDegraded || !l.Is(word, time.Now()) {
+			t.Errorf("%s does not match %s", l.Status(), word)
+		}
+	}
+}
+
 func TestTheStatusIsTheWorseOfTwoVerdicts(t *testing.T) {
 	a := has("aaaa", time.Minute)
 	b := has("bbbb", time.Minute)

@@ -28,7 +28,7 @@ func (l *Lock) Is(word string, now time.Time) bool {
 	case string(Stuck):
 		return l.Has(Stuck) && !l.Muted && !l.isFoundLeader() && !l.isSavedLoan()
 	case string(StatusLongHeld):
-		return l.Status().Name == StatusLongHeld && !l.isSavedLoan()
+		return l.HoldStatus().Name == StatusLongHeld && !l.isSavedLoan()
 	case WordProblem:
 		return l.Status().Problem()
 	case "blocking?":
@@ -36,7 +36,7 @@ func (l *Lock) Is(word string, now time.Time) bool {
 	case string(StatusOverdue):
 		return (l.Overdue() || l.stalled()) && !l.Muted
 	case "two-holders", "two-holders?", "lost", "lost?", "deadlock", "deadlock?", "convoy", "leak", "leaked", "chained":
-		return string(l.Status().Name) == strings.TrimSuffix(word, "?")
+		return string(l.HoldStatus().Name) == strings.TrimSuffix(word, "?")
 	case string(Split), string(Partial), string(Unknown):
 		return string(l.State) == word && !l.Hot()
 	}

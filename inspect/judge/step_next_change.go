@@ -33,6 +33,10 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 		sooner(c.hiddenUntil(), false)
 	}
 
+	if c.votesDependOnNodes() {
+		sooner(c.now.Add(1), false)
+	}
+
 	switch {
 	case tr.turnover.hot(), tr.turnover != nil && tr.turnover.rechecked, c.awaitsLastingTokens:
 		// The next read confirms a token even if it shows nothing new.

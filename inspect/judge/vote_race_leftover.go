@@ -164,6 +164,7 @@ func (c *Case) withLeftover(found []Finding) []Finding {
 		Severity: Low,
 		Text:     list(names) + " " + plural(len(names), "stores", "store") + " a leftover token, which keeps no client out.",
 		Advice:   "Until that token expires, each holder has fewer votes.",
+		At:       c.strayFoundAt(),
 	})
 }
 

@@ -64,8 +64,8 @@ func TestConfirmedWaitersMakeALock(t *testing.T) {
 	}
 }
 
-func TestANodeThatIsBackWithoutTheLockIsReportedOnce(t *testing.T) {
-	for restarted, want := range map[bool]StatusName{true: StatusHeld, false: StatusDegraded} {
+func TestANodeThatLacksTheLockDegradesItWhateverTheCause(t *testing.T) {
+	for _, restarted := range []bool{true, false} {
 		s, a := newStage(t, 3, Rules{}), func(left time.Duration) says { return has(plainToken, left*time.Second) }
 		s.step(all(3, a(60))...)
 		s.step(all(3, a(59))...)
@@ -73,7 +73,7 @@ func TestANodeThatIsBackWithoutTheLockIsReportedOnce(t *testing.T) {
 			s.track.Away("n3", s.now.Add(time.Second/2))
 		}
 		l, _ := s.step(a(58), a(58), free)
-		if _, found := bareQuorum([]*Lock{&l}); l.Status().Name != want || !l.Has(Degraded) || !found {
+		if _, found := bareQuorum([]*Lock{&l}); l.Status().Name != StatusDegraded || !l.Has(Degraded) || !found {
 			t.Errorf("restarted %v: %v, %v", restarted, l.Status(), l.Flags)
 		}
 	}

@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -44,18 +43,12 @@ func problemStatus(s *inspect.Snapshot, l *inspect.Lock, status inspect.Status) 
 		return inspect.Status{Name: inspect.StatusSplit}
 	case isPastLimit(l, s.At):
 		return inspect.Status{Name: inspect.StatusOverdue}
-	case l.Has(inspect.Degraded) && slices.ContainsFunc(l.Copies, lacksToken):
-		return inspect.Status{Name: inspect.StatusDegraded}
 	}
 	return inspect.Status{}
 }
 
 func isPastLimit(l *inspect.Lock, now time.Time) bool {
 	return l.Standing(now) == inspect.PastLimit && !l.Muted
-}
-
-func lacksToken(c inspect.Copy) bool {
-	return c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther
 }
 
 // listProblems goes by the classes, and so reads no healthy lock.

@@ -54,7 +54,7 @@ func (s *stuckHold) isProblem() bool {
 // holdStatus returns the lock's status if that is a problem of its present hold, unlike a split or a convoy.
 // Otherwise it returns held.
 func holdStatus(l *inspect.Lock) inspect.Status {
-	status := l.Status()
+	status := l.HoldStatus()
 	switch status.Name {
 	case inspect.StatusDeadlock, inspect.StatusBlocking, inspect.StatusLeak, inspect.StatusOverdue, inspect.StatusNoExpiry:
 		return status

@@ -155,7 +155,7 @@ func withFindings(l *inspect.Lock, bugs []trace.Finding, now time.Time) *inspect
 }
 
 func inDeadlock(l *inspect.Lock) bool {
-	name := l.Status().Name
+	name := l.HoldStatus().Name
 	return name == inspect.StatusDeadlock || name == inspect.StatusChained
 }
 

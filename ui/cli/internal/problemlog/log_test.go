@@ -344,7 +344,7 @@ func TestLocksThatAlertsCountWithoutAProblemStatus(t *testing.T) {
 	degraded := func(third inspect.Answer) *inspect.Lock {
 		return with(held("lock:a"), func(l *inspect.Lock) {
 			l.Flags = []inspect.Flag{inspect.Degraded}
-			l.Findings = []inspect.Finding{{ID: evidence.FindingDegraded, At: evidence.MomentOf(start)}}
+			l.Findings = []inspect.Finding{{ID: evidence.FindingDegraded}}
 			l.Copies = []inspect.Copy{{Answer: inspect.AnswerHeld}, {Answer: inspect.AnswerHeld}, {Answer: third}}
 		})
 	}
