@@ -70,7 +70,7 @@ func (m *mutes) has(pattern string) bool { return slices.Contains(m.globs, mute.
 
 // selectedPatterns are the patterns whose mute covers the selected row, that of its group first.
 func (a *App) selectedPatterns() []string {
-	if g := a.locks.SelectedGroup(); g != nil && a.view == viewLocks {
+	if g := a.locks.SelectedGroup(); g != nil && g.IsOfOneGroup() && a.view == viewLocks {
 		return []string{g.Pattern}
 	}
 	if l := a.subject(); l != nil {

@@ -25,12 +25,39 @@ func (c Case) IsOnlyDegraded() bool {
 	return c.Copies == inspect.CopiesDegraded && c.Class() != Problem
 }
 
-// WorstStatus is the status for scripts, which covers the copies too.
+// WorstStatus is the status that all other commands show, which covers the copies too.
 func (c Case) WorstStatus() inspect.Status {
-	if c.Lock.CopyVerdict() == inspect.CopiesDegraded && !c.Status.Problem() {
-		return inspect.CopiesDegraded.Status()
+	copies := c.Lock.CopyVerdict()
+	isDegraded := copies == inspect.CopiesDegraded && !c.Status.Problem()
+	isDoubtedStray := copies == inspect.CopiesStray && c.Status.Name == inspect.StatusPartial
+	if isDegraded || isDoubtedStray {
+		return copies.Status()
 	}
 	return c.Status
+}
+
+// DegradedAdvice is what to do about so many degraded locks. A leader never ends its hold, and so never gets its votes back.
+func DegradedAdvice(locks int) text.Safe {
+	return "Do not restart any node that stores " + words.Verb(locks, "it", "them") + ". Let a leader acquire its lock again."
+}
+
+// SharedDegraded returns the degraded locks that share one verdict, if they are many. A suspect keeps its own.
+func (s *Survey) SharedDegraded() []*Case {
+	const few = 8
+	shared := slices.DeleteFunc(slices.Clone(s.Degraded), func(c *Case) bool { return c.Suspicion < Quiet })
+	if len(shared) <= few || s.Asked != nil {
+		return nil
+	}
+	return shared
+}
+
+// DegradedSentence names the first of some degraded locks, and counts the others.
+func DegradedSentence(cases []*Case, v words.Voice) text.Safe {
+	keys := v.Key(cases[0].Lock.ID.Key)
+	if len(cases) > 1 {
+		keys += " and " + words.Plural(len(cases)-1, "other lock", "other locks")
+	}
+	return keys + words.Verb(len(cases), " is ", " are ") + degradedMeaning() + "."
 }
 
 // leftover is the text of that finding, or "".
@@ -47,7 +74,7 @@ func degradedMeaning() text.Safe {
 }
 
 // withCopies adds the missing votes of a degraded lock to the answer about its hold. They get a step only
-// if the hold needs none.
+// if the hold needs none, or may be a leader's.
 func (c explainedLock) withCopies(a Answer) Answer {
 	f := c.findingWithID(evidence.FindingDegraded)
 	if c.Copies != inspect.CopiesDegraded {
@@ -62,7 +89,7 @@ func (c explainedLock) withCopies(a Answer) Answer {
 		return a
 	}
 	a.Evidence = append(a.Evidence, Fact{AboutVotes, words.Prose(f.Text)})
-	if c.Class() == Other {
+	if c.Class() == Other || c.Conclusion == inspect.SeemsLeader {
 		a.Steps = slices.Insert(a.Steps, 0, Step{Kind: StepFix, Advice: words.Prose(f.Advice)})
 	}
 	return a

@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"slices"
-	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
@@ -65,13 +64,11 @@ func ShardsHint(s *inspect.Snapshot) text.Safe {
 		if count > 1 || l.Votes.Unreachable > 0 {
 			return ""
 		}
-		if count == 0 || l.CopyVerdict() != inspect.CopiesPartial {
+		if count == 0 || l.State != inspect.Partial || !l.Sure() || l.Hot() {
 			continue
 		}
-		for restarted := range started {
-			if wasLostInRestart(l, inspect.Age{}, restarted, started) { // a partial lock has no age
-				return ""
-			}
+		if len(lostInRestarts(l, inspect.Age{}, started)) > 0 { // a partial lock has no age
+			return ""
 		}
 		nodes[node] = true
 		locks++
@@ -118,8 +115,8 @@ func (s *Survey) unreachableNodes() text.Safe {
 }
 
 // recentStarts has the start times of the nodes that have not been up for long.
-func recentStarts(s *inspect.Snapshot) map[string]time.Time {
-	started := make(map[string]time.Time)
+func recentStarts(s *inspect.Snapshot) inspect.Starts {
+	started := make(inspect.Starts)
 	for _, f := range s.Findings {
 		if f.ID == evidence.FindingRestarted && len(f.Nodes) > 0 {
 			started[f.Nodes[0]] = f.At.Time()
@@ -128,49 +125,51 @@ func recentStarts(s *inspect.Snapshot) map[string]time.Time {
 	return started
 }
 
-// restartedNodes names those that lack a lock which may be older than their start.
+// restartedNodes names those whose start can explain the missing votes of one of the answer's locks.
 func (s *Survey) restartedNodes() (sentences text.Safe) {
 	started := recentStarts(&s.Snapshot)
-	for _, n := range s.Target.Nodes {
-		at, isRecent := started[n.Name]
-		if !isRecent {
+	if len(started) == 0 {
+		return ""
+	}
+	lost := make(map[string]int)
+	for _, l := range s.answeredLocks() {
+		if l.Votes.Agree == l.Votes.Of {
 			continue
 		}
-		lost := 0
-		for _, l := range s.Locks {
-			if l.Votes.Agree < l.Votes.Of && wasLostInRestart(l, s.assess(l).Age, n.Name, started) {
-				lost++
-			}
+		for _, node := range lostInRestarts(l, s.assess(l).Age, started) {
+			lost[node]++
 		}
-		if lost > 0 {
-			sentences = words.Join(" ", sentences, text.Name(n.Name)+" restarted "+words.Coarse(s.At, at)+
-				" ago, and lacks "+words.Plural(lost, "lock", "locks")+" that other nodes still store.")
+	}
+	for _, n := range s.Target.Nodes {
+		if lost[n.Name] > 0 {
+			sentences = words.Join(" ", sentences, text.Name(n.Name)+" restarted "+words.Coarse(s.At, started[n.Name])+
+				" ago, and lacks "+words.Plural(lost[n.Name], "lock", "locks")+" that other nodes still store.")
 		}
 	}
 	return sentences
 }
 
-// startedBefore reports whether one node has been up for clearly longer than another that has recently started.
-func startedBefore(started map[string]time.Time, earlier, later string) bool {
-	const together = 2 * time.Second // uptimes are in whole seconds
-	return started[earlier].Before(started[later].Add(-together))
-}
-
-// wasLostInRestart is false if all nodes started together: the holder may then have raced for its votes.
-func wasLostInRestart(l *inspect.Lock, age inspect.Age, node string, started map[string]time.Time) bool {
-	lacks := func(c inspect.Copy) bool {
-		return c.Node == node && (c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther)
+// lostInRestarts lists the nodes whose restart can explain a lock's missing votes. Without a quorum, one of its tokens
+// must have had one with them: any other token is an attempt or a stray copy, whatever has restarted.
+func lostInRestarts(l *inspect.Lock, age inspect.Age, started inspect.Starts) (nodes []string) {
+	if !l.Sure() || l.Hot() {
+		return nil
 	}
-	hasOlderCopy := func(c inspect.Copy) bool {
-		return c.Answer == inspect.AnswerHeld && startedBefore(started, c.Node, node)
+	if l.State == inspect.Held {
+		holder, _ := l.Holder()
+		precedesHold := func(node string) bool { return age.Earliest.After(started[node]) }
+		return slices.DeleteFunc(started.MayHaveErased(l, holder.Token), precedesHold)
 	}
-	if !slices.ContainsFunc(l.Copies, lacks) || !slices.ContainsFunc(l.Copies, hasOlderCopy) {
-		return false
+	if !l.Status().Problem() {
+		return nil
 	}
-	if l.State != inspect.Held { // it has no age, and may be an attempt on the nodes that have not restarted
-		return l.Status().Problem()
+	for _, o := range l.Owners {
+		if len(o.Votes) > 0 {
+			nodes = append(nodes, started.ExplainLostQuorum(l, o.Token)...)
+		}
 	}
-	return l.Sure() && !l.Hot() && !age.Earliest.After(started[node])
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
 }
 
 // degradedLocks is "" if the answer is about one lock, and so has its votes.
@@ -179,10 +178,5 @@ func (s *Survey) degradedLocks(v words.Voice) text.Safe {
 	if len(s.Degraded) == 0 || isAboutOneLock {
 		return ""
 	}
-	keys := v.Key(s.Degraded[0].Lock.ID.Key)
-	if len(s.Degraded) > 1 {
-		keys += " and " + words.Plural(len(s.Degraded)-1, "other lock", "other locks")
-	}
-	return keys + words.Verb(len(s.Degraded), " is ", " are ") + degradedMeaning() +
-		". Do not restart any node that stores " + words.Verb(len(s.Degraded), "it", "them") + "."
+	return DegradedSentence(s.Degraded, v) + " " + DegradedAdvice(len(s.Degraded))
 }

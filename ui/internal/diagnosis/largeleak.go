@@ -17,7 +17,7 @@ func (s *Survey) CountInLeaks(omitted []*inspect.Lock) {
 		if k == nil {
 			continue
 		}
-		if l.Status().Name == inspect.StatusLeaked && k.spans(l.Age(s.At).Since()) {
+		if l.HoldStatus().Name == inspect.StatusLeaked && k.spans(l.Age(s.At).Since()) {
 			k.size++
 			k.holders.add(l)
 			continue

@@ -18,7 +18,7 @@ func LongerRunOption() []string { return lengthOption(LongerRun) }
 // WatchLonger repeats the user's question for [LongerRun], with further options. It is zero if the survey has a problem
 // or was as long, and if more time cannot help: the server has stopped, or the named key is unreadable or elsewhere.
 func (s *Survey) WatchLonger(w Writer, options ...string) Step {
-	if s.Count()+len(s.Degraded) > 0 || s.Elapsed() >= LongerRun || s.Stalled {
+	if s.Count()+s.CountVoteProblems() > 0 || s.Elapsed() >= LongerRun || s.Stalled {
 		return Step{}
 	}
 	options = append(options, LongerRunOption()...)

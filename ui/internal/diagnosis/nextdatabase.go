@@ -55,7 +55,7 @@ func (s *Survey) HasSignOfLocks(db int) bool {
 // hasLead reports whether the answer has a problem, or a suspect that is rare on a healthy system.
 func (s *Survey) hasLead() bool {
 	isStrong := func(c *Case) bool { return c.Suspicion < Quiet }
-	return s.Count()+len(s.Degraded) > 0 || slices.ContainsFunc(s.Suspects, isStrong)
+	return s.Count()+s.CountVoteProblems() > 0 || slices.ContainsFunc(s.Suspects, isStrong)
 }
 
 // lacksName reports whether the named key is neither held nor used here, and stands for no lock that may be stuck.

@@ -9,7 +9,7 @@ import (
 )
 
 // When clients race for a Redlock, the winner often gets a quorum and no more. That lock is degraded, but nothing
-// is broken and no work is stuck, so a survey has only a note about it.
+// is broken and no work is stuck, so a survey has only a note about it, which names that status.
 
 // withoutRace removes the verdict on a lock's copies if a race explains it.
 func (s *Survey) withoutRace(l *inspect.Lock, a inspect.Assessment) inspect.Assessment {
@@ -49,14 +49,13 @@ func (s *Survey) lacksEveryLock(node string) bool {
 
 // mayHaveLostVote reports whether a node has lost the lock, or has a key that denies its vote to every holder.
 func (s *Survey) mayHaveLostVote(l *inspect.Lock, age inspect.Age) bool {
-	started := recentStarts(&s.Snapshot)
-	isFaulty := func(c inspect.Copy) bool {
-		isBlocked := c.Answer == inspect.AnswerOther && c.Expiry.Never
-		return isBlocked || wasLostInRestart(l, age, c.Node, started)
+	if len(lostInRestarts(l, age, recentStarts(&s.Snapshot))) > 0 {
+		return true
 	}
+	isBlocked := func(c inspect.Copy) bool { return c.Answer == inspect.AnswerOther && c.Expiry.Never }
 	holder, _ := l.Holder()
 	isLoss := func(e inspect.Event) bool { return e.Kind == inspect.LostNode && e.Token == holder.Token }
-	return slices.ContainsFunc(l.Copies, isFaulty) || slices.ContainsFunc(l.History, isLoss)
+	return slices.ContainsFunc(l.Copies, isBlocked) || slices.ContainsFunc(l.History, isLoss)
 }
 
 // RaceNote names the locks whose missing votes a race may explain, or is "". It mentions a race only if each of
@@ -77,8 +76,8 @@ func (s *Survey) RaceNote(v words.Voice) text.Safe {
 		return ""
 	}
 	slices.Sort(keys)
-	return text.Some(keys, 2, v.Key) + words.Verb(len(keys), " has ", " have ") +
-		text.Count(s.Target.Quorum) + " of " + text.Count(len(s.Target.Nodes)) +
+	return text.Some(keys, 2, v.Key) + words.Verb(len(keys), " is ", " are ") + words.StatusWord(inspect.CopiesDegraded.Status()) +
+		", with " + text.Count(s.Target.Quorum) + " of " + text.Count(len(s.Target.Nodes)) +
 		" votes. " + cause + " Do not restart a node during such a hold."
 }
 

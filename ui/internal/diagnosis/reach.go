@@ -82,11 +82,8 @@ func (s *Survey) availableTo(skip who.Skip) (nodes int) {
 
 // skippedLocks returns the named locks, or else one lock for each skip.
 func (s *Survey) skippedLocks() (locks []*inspect.Lock) {
-	switch {
-	case s.IsAmbiguous():
-		return s.listedLocks()
-	case s.Asked != nil:
-		return slices.Compact([]*inspect.Lock{s.Asked.Lock, s.Cause.Lock})
+	if s.Asked != nil {
+		return s.answeredLocks()
 	}
 	for _, skip := range s.Reach.Skips {
 		i := slices.IndexFunc(s.Locks, hasKey(skip.Keys[0]))
@@ -102,7 +99,7 @@ func (s *Survey) withoutRestarted(skip who.Skip) []string {
 	const longestBackoff = time.Minute
 	started := recentStarts(&s.Snapshot)
 	return slices.DeleteFunc(slices.Clone(skip.Missed), func(node string) bool {
-		return s.At.Sub(started[node]) < longestBackoff && startedBefore(started, skip.Reached[0], node)
+		return s.At.Sub(started[node]) < longestBackoff && started.Precedes(skip.Reached[0], node)
 	})
 }
 

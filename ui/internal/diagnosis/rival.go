@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
@@ -17,7 +16,7 @@ import (
 // rival is a token without a quorum that may have had one before some nodes restarted.
 type rival struct {
 	lock *inspect.Lock
-	// nodes store the token. restarted have the holder's votes, and would complete those to a quorum.
+	// nodes store the token. restarted would complete those to a quorum.
 	nodes, restarted []string
 	// leftover is the lock's finding about such a token, whose advice dlock get prints too.
 	leftover *inspect.Finding
@@ -34,10 +33,9 @@ func (s *Survey) rivalOf(l *inspect.Lock) *rival {
 		if c.Answer != inspect.AnswerOther || !c.HasToken {
 			continue
 		}
-		r := rival{lock: l, nodes: nodesWithOtherToken(l, c.Token), leftover: leftover}
-		r.restarted = votersStartedAfter(l, r.nodes, started)
-		if len(r.restarted) > 0 && len(r.nodes)+len(r.restarted) >= s.Target.Quorum {
-			return &r
+		restarted := started.ExplainLostQuorum(l, c.Token)
+		if len(restarted) > 0 && !l.WasReleasedBy(c.Token) {
+			return &rival{lock: l, nodes: nodesWithOtherToken(l, c.Token), restarted: restarted, leftover: leftover}
 		}
 	}
 	return nil
@@ -52,24 +50,31 @@ func nodesWithOtherToken(l *inspect.Lock, token string) (nodes []string) {
 	return nodes
 }
 
-// votersStartedAfter lists the holder's nodes that have recently started, and later than one of some other nodes.
-// If all started together, no token is older than the start. Nor is one that was seen to appear afterwards.
-func votersStartedAfter(l *inspect.Lock, others []string, started map[string]time.Time) (nodes []string) {
-	for _, node := range (Case{Lock: l}).nodesWith(inspect.AnswerHeld) {
-		mayBeOlder := func(c inspect.Copy) bool {
-			isOnOlderNode := slices.Contains(others, c.Node) && startedBefore(started, c.Node, node)
-			return isOnOlderNode && !wasWrittenAfter(c, started[node])
-		}
-		if slices.ContainsFunc(l.Copies, mayBeOlder) {
-			nodes = append(nodes, node)
+// CountVoteProblems counts what [Survey.Count] leaves out, but no check may pass with: the degraded locks, and those
+// that may have two holders. Locks that share a verdict count once.
+func (s *Survey) CountVoteProblems() int {
+	n := len(s.Degraded) - max(0, len(s.SharedDegraded())-1)
+	if s.Target.Quorum < 2 || s.Asked == nil && !s.judgesNodes() {
+		return n
+	}
+	isCounted := make(map[*inspect.Lock]bool)
+	for _, c := range slices.Concat(s.Problems, s.Degraded) {
+		isCounted[c.Lock] = true
+	}
+	for _, l := range s.answeredLocks() {
+		if !isCounted[l] && s.rivalOf(l) != nil {
+			n++
 		}
 	}
-	return nodes
+	return n
 }
 
-func wasWrittenAfter(c inspect.Copy, start time.Time) bool {
-	const precision = time.Second // of an uptime
-	return c.AbsentAt.Time().After(start.Add(precision))
+// answeredLocks returns the locks that the answer is about.
+func (s *Survey) answeredLocks() []*inspect.Lock {
+	if s.Asked == nil || s.IsAmbiguous() {
+		return s.listedLocks()
+	}
+	return slices.Compact([]*inspect.Lock{s.Asked.Lock, s.Cause.Lock})
 }
 
 // UnlistedRivals returns the locks that may have two holders, and that are in none of the survey's lists.

@@ -89,6 +89,9 @@ func TestTwoHoldersNeedRestartsThatCompleteOneTokensQuorum(t *testing.T) {
 				if s.Count()+len(s.Degraded) > 0 {
 					t.Errorf("%d problems, %d degraded locks", s.Count(), len(s.Degraded))
 				}
+				if (s.CountVoteProblems() > 0) != (c.warning != "") {
+					t.Errorf("%d problems of votes", s.CountVoteProblems())
+				}
 				said := nodeWarnings(s)
 				if s.Asked != nil {
 					said = string(s.TwoHoldersWarning(l, words.Voice{}))
@@ -113,7 +116,7 @@ func TestTwoHoldersAreReportedOnlyForTheLocksOfTheAnswer(t *testing.T) {
 
 	all := surveyOf(scene, time.Minute)
 	wantIn(t, nodeWarnings(all), "lock:a may have two holders", "The same applies to 1 other lock.")
-	wantIn(t, string(all.RaceNote(words.Voice{})), "lock:raced has 3 of 5 votes", "!lock:a", "!lock:b")
+	wantIn(t, string(all.RaceNote(words.Voice{})), "lock:raced is DEGRADED, with 3 of 5 votes", "!lock:a", "!lock:b")
 	wantIn(t, nodeWarnings(surveyOf(scene, time.Minute, asking("lock:raced"))), "!two holders")
 }
 

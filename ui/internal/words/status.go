@@ -31,6 +31,7 @@ var meanings = map[inspect.StatusName]text.Safe{
 	inspect.StatusPartial:    "on a minority of nodes",
 	inspect.StatusUnknown:    "state cannot be read",
 	inspect.StatusDegraded:   "missing on a reachable node",
+	inspect.StatusStray:      "a copy that keeps no client out",
 	inspect.StatusExpiring:   "about to expire, not renewed",
 	inspect.StatusLongHeld:   "held longer than --stuck-after",
 	inspect.StatusHot:        "holder changes on each refresh",

@@ -44,6 +44,8 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return whyHeld(l) + butReplicas(s.Target, l)
 	case l.State == inspect.Split:
 		return "no quorum: nodes store different tokens"
+	case status.Name == inspect.StatusStray:
+		return "found on " + lockdesc.VotesOf(l).Text() + "; " + meanings[status.Name]
 	case l.State == inspect.Partial && len(l.Owners) == 1 && isWaitingAttempt(l):
 		return "no quorum: granted by " + lockdesc.VotesOf(l).Text() + "; its client is probably waiting"
 	case l.State == inspect.Partial:

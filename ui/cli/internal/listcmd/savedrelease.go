@@ -14,7 +14,7 @@ import (
 // savedRelease adds the commands that release a stuck lock from a file. An exporter's verdict rests on history
 // that a new dlock why lacks, so that may print no release.
 func savedRelease(pg *output.Page, l *inspect.Lock) {
-	if !l.OnRedis() || !releaseHelps(l.Status()) {
+	if !l.OnRedis() || !releaseHelps(l.HoldStatus()) {
 		return
 	}
 	if isWithheld(l) {

@@ -122,6 +122,7 @@ func (pg *Page) facts(l *inspect.Lock, now time.Time, hasUsualTime bool) {
 var voteFindings = map[inspect.StatusName]string{
 	inspect.StatusDegraded: evidence.FindingDegraded,
 	inspect.StatusPartial:  evidence.FindingPartial,
+	inspect.StatusStray:    evidence.FindingPartial,
 	inspect.StatusSplit:    evidence.FindingSplit,
 }
 
@@ -137,7 +138,7 @@ func hasVotesInText(l *inspect.Lock) bool {
 		return false
 	}
 	switch lockdesc.StatusOf(l).Name {
-	case inspect.StatusHeld, inspect.StatusDegraded, inspect.StatusPartial:
+	case inspect.StatusHeld, inspect.StatusDegraded, inspect.StatusPartial, inspect.StatusStray:
 		return true
 	}
 	return slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == evidence.FindingDegraded })

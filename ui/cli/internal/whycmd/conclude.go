@@ -180,7 +180,7 @@ func writeAnswer(f *cmdutil.Factory, s *diagnosis.Survey, o *observer) (longerRu
 
 // end returns the exit code, as dlock doctor does. Suspects do not change it.
 func end(s *diagnosis.Survey, format string) error {
-	problems := s.Count() + len(s.Degraded)
+	problems := s.Count() + s.CountVoteProblems()
 	switch {
 	case problems > 0 && format == "json":
 		return exit.Errorf(exit.Trouble, "found %s", output.Count(problems, "problem"))

@@ -48,7 +48,7 @@ func verdictOf(s *diagnosis.Survey, w diagnosis.Writer, c diagnosis.Case, answer
 }
 
 func hasProblem(s *diagnosis.Survey, c diagnosis.Case) bool {
-	return s.IsProblem(c) || c.IsOnlyDegraded()
+	return s.IsProblem(c) || c.IsOnlyDegraded() || s.TwoHoldersWarning(c.Lock, words.Voice{}) != ""
 }
 
 // addVerdicts adds that on the named key, and then those on the other locks with a problem.
@@ -70,8 +70,14 @@ func (doc *jsonAnswer) addVerdicts(s *diagnosis.Survey, w diagnosis.Writer) {
 			isOneOfSeveral[c] = len(alike) > 1
 		}
 	}
+	shared := s.SharedDegraded()
+	isShared := make(map[*diagnosis.Case]bool)
+	for _, c := range shared {
+		isShared[c] = true
+	}
 	for _, c := range slices.Concat(s.Problems, s.Degraded) {
-		if s.Asked == nil || c.Lock != s.Asked.Lock {
+		isAsked := s.Asked != nil && c.Lock == s.Asked.Lock
+		if !isAsked && !isShared[c] {
 			own := w
 			own.Several = w.Several || isOneOfSeveral[c]
 			doc.Verdicts = append(doc.Verdicts, newVerdict(s, own, *c))
@@ -83,6 +89,21 @@ func (doc *jsonAnswer) addVerdicts(s *diagnosis.Survey, w diagnosis.Writer) {
 				Key:     document.KeyOf(c.Lock.ID.Key),
 			})
 		}
+	}
+	if len(shared) > 0 {
+		doc.Verdicts = append(doc.Verdicts, sharedVerdict(w, shared))
+	}
+}
+
+// sharedVerdict stands for many degraded locks, and has the key of the first. The findings name them all.
+func sharedVerdict(w diagnosis.Writer, degraded []*diagnosis.Case) jsonVerdict {
+	first := degraded[0]
+	return jsonVerdict{
+		Key:       document.KeyOf(first.Lock.ID.Key),
+		Status:    first.WorstStatus().String(),
+		Problem:   true,
+		Text:      string(diagnosis.DegradedSentence(degraded, w.Voice)),
+		jsonSteps: newSteps(diagnosis.Step{Advice: diagnosis.DegradedAdvice(len(degraded))}),
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 )
 
 // Want is what is true of one lock.
@@ -109,6 +110,10 @@ var recipes = []recipe{
 	}},
 	{"HELD", false, "hhu", flagged(inspect.Degraded)},
 	{"HELD", false, "hhh", func(*inspect.Lock) {}},
+	{"STRAY", false, "hff", func(l *inspect.Lock) {
+		found("partial", inspect.Low)(l)
+		l.Findings[0].At = evidence.MomentOf(l.Copies[0].SampledAt)
+	}},
 	{"PERHAPS", false, "hhh", found("perhaps", inspect.Low, inspect.Perhaps)},
 	{"EXPIRED", false, "fff", ended(inspect.Ended, "")},
 	{"RELEASED", false, "fff", ended(inspect.Released, "")},

@@ -72,11 +72,11 @@ func AllServers() []Servers {
 			{Key: "lock:forever", Status: "NO-EXPIRY", Votes: "3/3", Name: pod, Holder: pod, Held: true, NoTTL: true, values: onAll(pod)},
 		}},
 		{Name: "votes", Locks: []HandMade{
-			{ // It is older than the servers, so their start explains the missing vote, and it is not DEGRADED.
-				Key: "lock:leftover", Status: "HELD", Votes: "2/3", Name: "cron-2", Holder: "cron-2", Held: true,
+			{
+				Key: "lock:leftover", Status: "DEGRADED", Votes: "2/3", Name: "cron-2", Holder: "cron-2", Held: true,
 				values: [3]string{"cron-2", "cron-2", "cron-1"},
 			},
-			{Key: "lock:minority", Status: "PARTIAL", Votes: "1/3", Name: "api-9", Holder: "api-9", values: [3]string{"api-9"}},
+			{Key: "lock:minority", Status: "STRAY", Votes: "1/3", Name: "api-9", Holder: "api-9", values: [3]string{"api-9"}},
 			{Key: "lock:split", Status: "SPLIT", Votes: "1/3", Name: "web-1", Holder: `web-1 \+ web-2`, values: [3]string{"web-1", "web-2"}},
 		}},
 		{Name: "quarantine", quarantine: true, Locks: []HandMade{

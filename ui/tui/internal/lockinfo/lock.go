@@ -67,7 +67,7 @@ func LastReply(l *inspect.Lock, meets func(*inspect.Copy) bool) (at time.Time) {
 
 // HasStuckHold reports whether an alarm says that the present hold has lasted too long, whatever --stuck-after is.
 func HasStuckHold(l *inspect.Lock) bool {
-	switch l.Status().Name {
+	switch l.HoldStatus().Name {
 	case inspect.StatusBlocking, inspect.StatusDeadlock, inspect.StatusLeak, inspect.StatusLeaked:
 		return true
 	}

@@ -56,7 +56,7 @@ func (f *folder) leakSize(locks []*inspect.Lock, g *group) (n int) {
 // own row.
 func isInLeak(l *inspect.Lock, m *member) bool {
 	if m.problem {
-		name := l.Status().Name
+		name := l.HoldStatus().Name
 		return name == inspect.StatusLeak || name == inspect.StatusLeaked
 	}
 	return m.isSuspect && !m.over && !l.Demand().Certain()
@@ -70,7 +70,8 @@ func leakRowOf(leaks []*GroupRow, l *inspect.Lock, m *member) *GroupRow {
 	return leakOfGroup(leaks, m.group)
 }
 
-func (g *GroupRow) countInLeak(m *member) {
+// countShared adds a lock to the row of a leak, or to that of the degraded locks.
+func (g *GroupRow) countShared(m *member) {
 	if m.problem {
 		g.count(m)
 	} else {

@@ -1,0 +1,61 @@
+package lockview
+
+import (
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/screen"
+)
+
+// Nodes that return empty leave all older holds degraded, whatever their group. Many of those are one problem with one
+// cure, so they share a row. A lock whose hold is a problem or a suspect keeps its own.
+
+// anyGroup is the pattern of that row if its locks are of several groups.
+const anyGroup = "*"
+
+func (m *member) mayShareDegradedRow() bool { return m.isOnlyDegraded && !m.isSuspect }
+
+// degradedRow returns that row, still empty, or nil if the locks are few. It ends at a lower count than it begins, so
+// that it does not come and go.
+func (f *folder) degradedRow(o *Arrangement) *GroupRow {
+	row := &GroupRow{problem: inspect.Known(inspect.CopiesDegraded.Status()), hasAllDegraded: true}
+	count := 0
+	for i := range f.members.Values {
+		m := &f.members.Values[i]
+		if !m.mayShareDegradedRow() {
+			continue
+		}
+		count++
+		if row.first == nil {
+			row.first = o.Snap.Locks[i]
+			row.Pattern = m.group.pattern
+		} else if row.Pattern != m.group.pattern {
+			row.Pattern = anyGroup
+		}
+	}
+	f.foldsDegraded = count > handful || f.foldsDegraded && count > fewKeys
+	if !f.foldsDegraded || !o.folds {
+		return nil
+	}
+	return row
+}
+
+// IsOfOneGroup is false if the row stands for locks of several groups, so that its pattern must not select any keys.
+func (g *GroupRow) IsOfOneGroup() bool { return !g.hasAllDegraded || g.Pattern != anyGroup }
+
+func degradedPanel(sc *screen.Context, g *GroupRow) infoPanel {
+	chip, _ := g.badge(sc)
+	status := g.problem.Value
+	locks := words.Plural(g.held, "lock is ", "locks are ")
+	return infoPanel{
+		title:   words.Prose(g.Pattern),
+		remark:  groupKeys(sc, g),
+		chip:    chip,
+		concern: isTrouble,
+		brief: words.Brief{
+			Head:  words.Fact{Label: words.StatusWord(status), Text: locks + words.StatusMeaning(status.Name)},
+			Facts: []words.Fact{{Label: "votes", Text: "each loses its quorum if one of its nodes fails"}},
+			Do:    words.Fact{Kind: words.FactAction, Label: "action", Text: diagnosis.DegradedAdvice(g.held)},
+		},
+	}
+}
