@@ -90,6 +90,10 @@ func (c *Census) AddHints(l *inspect.Lock, n int) {
 		return
 	}
 
+	if l.CopyVerdict() == inspect.CopiesStray { // it is not held, and keeps no client waiting
+		return
+	}
+
 	isTraced := l.Heard != nil && l.Heard.Continuous
 	if l.Status().Name == inspect.StatusPerhaps {
 		h.unsure += n

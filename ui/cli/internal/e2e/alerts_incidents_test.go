@@ -202,7 +202,7 @@ var alertIncidents = []alertIncident{
 		alert: "DlockDegraded", nodes: 3,
 		cause:  func(o *onCall) { o.Do([]int{1, 2}, "SET", "lock:job:1", harness.UniqueToken, "EX", 3000) },
 		metric: "dlock_locks_flagged", series: `.*flag="degraded"` + aboveZero,
-		says: `lock:job:1 has 2 of 3 votes`, isSlow: true,
+		says: `lock:job:1 is DEGRADED, with 2 of 3 votes`, isSlow: true,
 		cure: func(o *onCall, _ harness.Result) {
 			harness.WantPrinted(o.T, o.pasteForKey("lock:job:1"), exit.OK, `n3[^\n]*free`)
 			o.Send("DEL lock:job:1") // its holder finishes
