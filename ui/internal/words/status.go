@@ -62,6 +62,9 @@ func FindingName(f inspect.Finding) text.Safe {
 	if f.ID == evidence.FindingOverrun && f.Severity == inspect.High {
 		return StatusWord(inspect.Status{Name: inspect.StatusTwoHolders}) + " (" + text.Clean(f.ID) + ")"
 	}
+	if f.ID == evidence.FindingPartial && f.At != 0 {
+		return StatusWord(inspect.CopiesStray.Status()) + " (" + text.Clean(f.ID) + ")"
+	}
 	return text.Clean(f.ID)
 }
 

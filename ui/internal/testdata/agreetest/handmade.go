@@ -52,6 +52,8 @@ type Servers struct {
 	Locks []HandMade
 
 	quarantine bool // of the second and third node
+	// isFlushed makes a lone copy PARTIAL. Otherwise that would depend on how far apart the servers have started.
+	isFlushed bool
 }
 
 func onAll(value string) [3]string { return [3]string{value, value, value} }
@@ -71,12 +73,12 @@ func AllServers() []Servers {
 			{Key: "lock:constant", Status: "HELD", Votes: "3/3", Holder: `(value ")?locked"?`, Held: true, values: onAll("locked")},
 			{Key: "lock:forever", Status: "NO-EXPIRY", Votes: "3/3", Name: pod, Holder: pod, Held: true, NoTTL: true, values: onAll(pod)},
 		}},
-		{Name: "votes", Locks: []HandMade{
+		{Name: "votes", isFlushed: true, Locks: []HandMade{
 			{
 				Key: "lock:leftover", Status: "DEGRADED", Votes: "2/3", Name: "cron-2", Holder: "cron-2", Held: true,
 				values: [3]string{"cron-2", "cron-2", "cron-1"},
 			},
-			{Key: "lock:minority", Status: "STRAY", Votes: "1/3", Name: "api-9", Holder: "api-9", values: [3]string{"api-9"}},
+			{Key: "lock:minority", Status: "PARTIAL", Votes: "1/3", Name: "api-9", Holder: "api-9", values: [3]string{"api-9"}},
 			{Key: "lock:split", Status: "SPLIT", Votes: "1/3", Name: "web-1", Holder: `web-1 \+ web-2`, values: [3]string{"web-1", "web-2"}},
 		}},
 		{Name: "quarantine", quarantine: true, Locks: []HandMade{
@@ -107,6 +109,9 @@ func Write[C Client](t testing.TB, s Servers, nodes []C) {
 				t.Fatalf("%s: %v: %v", node(i), args[0], err)
 			}
 			return reply
+		}
+		if s.isFlushed {
+			do("FLUSHDB")
 		}
 		if s.quarantine {
 			began := time.Now().UnixMilli()
