@@ -29,12 +29,25 @@ type guardWatches struct {
 	list *watchedList
 	// queried says that [Inspector.Written] has checked the list, so that only the list knows of earlier writes.
 	queried bool
+	// order is higher for a guard that began later.
+	order int
+}
+
+// asList returns the list, or else a new one of the keys.
+func (w guardWatches) asList() *watchedList {
+	if w.list != nil {
+		return w.list
+	}
+	return listOfEach(w.keys)
 }
 
 // guards has the connections of the guards that have not ended.
 type guards struct {
 	mu      sync.Mutex
 	watches map[*judge.Guard]guardWatches
+	begun   int
+	// shares has how many connections the guards may keep to each node that was found full, until all have ended.
+	shares map[string]int
 }
 
 // Guard makes the servers watch keys until ctx ends, for one release each; see [judge.Plan.Guarded]. Call it
@@ -43,6 +56,7 @@ type guards struct {
 // More keys than it has connections are watched in batches, which should be released in the order of keys.
 // A write to one of them then stops the whole list, as after [judge.Guard.ForList]; see [judge.Plan.Overruling].
 // It first counts the free connections, and keeps to [judge.Guard.ConnectionLimit]. Without keys it does only that.
+// If a server turns out to have fewer, the guards give back half of those that they have to it.
 func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	if _, can := i.deployment.Layout().Servers[0].(store.KeyWatcher); !can {
 		return nil
@@ -56,10 +70,26 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 		return isRepeated
 	})
 
-	var watches guardWatches
-	limit, inBatches := watchLimit(layout)
-	g.MaxConnections = limit
+	limit, _ := watchLimit(layout)
+	g.MaxConnections = i.guards.withinShares(limit)
 	room := i.connectionsLeft(ctx, layout, len(keys), g)
+	i.guards.keep(ctx, g, i.watchKeys(ctx, layout, keys, room, g))
+
+	if i.guards.giveBackToFullNodes(ctx, g) {
+		clear(g.States)
+		g.Sharing = nil
+		g.MaxConnections = i.guards.withinShares(limit)
+		room = min(room, max(0, g.MaxConnections-i.guards.connections()))
+		i.guards.keep(ctx, g, i.watchKeys(ctx, layout, keys, room, g))
+	}
+	return g
+}
+
+// watchKeys opens no more connections to each server than there is room for, and enters the keys' states in g.
+func (i *Inspector) watchKeys(
+	ctx context.Context, layout *store.Layout, keys []string, room int, g *judge.Guard,
+) (watches guardWatches) {
+	_, inBatches := watchLimit(layout)
 	connections := min(MaxGuarded, room)
 	switch {
 	case len(keys) == 0:
@@ -73,8 +103,7 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 			watches.list = listOfEach(watches.keys)
 		}
 	}
-	i.guards.keep(ctx, g, watches)
-	return g
+	return watches
 }
 
 // Written returns the keys of a guard that have or may have been written since it began, without stopping the release
@@ -96,9 +125,7 @@ func (gs *guards) listToQuery(g *judge.Guard) *watchedList {
 	if !found {
 		return nil
 	}
-	if watches.list == nil {
-		watches.list = listOfEach(watches.keys)
-	}
+	watches.list = watches.asList()
 	watches.queried = true
 	gs.watches[g] = watches
 	return watches.list
@@ -173,11 +200,16 @@ func (gs *guards) keep(ctx context.Context, g *judge.Guard, watches guardWatches
 	if gs.watches == nil {
 		gs.watches = make(map[*judge.Guard]guardWatches)
 	}
+	gs.begun++
+	watches.order = gs.begun
 	gs.watches[g] = watches
 	context.AfterFunc(ctx, func() {
 		gs.mu.Lock()
 		defer gs.mu.Unlock()
 		delete(gs.watches, g)
+		if len(gs.watches) == 0 {
+			clear(gs.shares)
+		}
 	})
 }
 

@@ -390,7 +390,7 @@ func TestWatchesOfALongListAreOpenedInTurnAndRetried(t *testing.T) {
 					}})
 				}
 				states := make(map[string]judge.WatchState)
-				openWatches(t.Context(), requests, func() bool { return false }, func(key string, state judge.WatchState) { states[key] = state })
+				openWatches(t.Context(), requests, func(error, bool) bool { return false }, func(key string, state judge.WatchState) { states[key] = state })
 				got := []judge.WatchState{states["0"], states["1"], states["2"]}
 				if !slices.Equal(got, c.want) || len(c.replies) > 0 {
 					t.Errorf("states %v, want %v; %d replies are left", got, c.want, len(c.replies))

@@ -73,11 +73,7 @@ func (gs *guards) connections() (open int) {
 	all := slices.Collect(maps.Values(gs.watches))
 	gs.mu.Unlock()
 	for _, watches := range all {
-		if watches.list != nil {
-			open += watches.list.openBatches()
-		} else if len(watches.keys) > 0 { // it has one key
-			open++
-		}
+		open += watches.asList().openBatches()
 	}
 	return open
 }

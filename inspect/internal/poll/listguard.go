@@ -15,6 +15,9 @@ import (
 // transaction of its own. Instead, all batches of a list are checked before its first release, and each again
 // just before its own. A lock is then unwatched only while its batch is being sent.
 
+// beforeFirstRound is the round of a check that precedes any confirmation.
+const beforeFirstRound = -1
+
 // watchedList is the state of a guard of several keys.
 type watchedList struct {
 	batchOf map[string]*watchedBatch // by key
@@ -34,11 +37,13 @@ type watchedBatch struct {
 	// alone says that it is one key with its own connections.
 	alone   bool
 	written bool
+	// isGivenBack says that its connections were closed to make room on a server.
+	isGivenBack bool
 	// admitted is watchedList.addrs as of the batch's last check, after which dlock writes its keys. It is nil before.
 	admitted map[string]string
 }
 
-func (b *watchedBatch) pending() bool { return !b.written && b.admitted == nil }
+func (b *watchedBatch) pending() bool { return !b.written && !b.isGivenBack && b.admitted == nil }
 
 func (b *watchedBatch) close() {
 	for _, end := range b.ends {
@@ -78,9 +83,7 @@ func (i *Inspector) watchList(ctx context.Context, layout *store.Layout, keys []
 	if oneSlot == nil {
 		return l
 	}
-	for _, b := range l.batchOf {
-		b.close()
-	}
+	l.close()
 	return i.watchBySlot(ctx, layout, batchesBySlot(keys, size, oneSlot.SlotOf), room, g)
 }
 
@@ -213,7 +216,6 @@ func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
 
 // changes checks the list before its first confirmation, and returns what all checks have found.
 func (l *watchedList) changes(ctx context.Context, g *judge.Guard) map[string]judge.Change {
-	const beforeFirstRound = -1
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.check(ctx, beforeFirstRound, l.pendingOf(g))
@@ -222,7 +224,7 @@ func (l *watchedList) changes(ctx context.Context, g *judge.Guard) map[string]ju
 		lost := 0
 		for node := range b.watches {
 			_, watched := l.addrs[node]
-			if !watched {
+			if !watched || b.isGivenBack {
 				changes[key] = judge.ChangeUnknown
 				lost++
 			}

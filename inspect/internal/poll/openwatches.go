@@ -40,7 +40,13 @@ func (o *watchOpener) open(ctx context.Context, server store.Server, requests []
 	if len(requests) == 0 {
 		return
 	}
-	skipsRetry := func() bool { return o.hasQuorum() && staysHung(ctx, server) }
+	skipsRetry := func(timeout error, accepted bool) bool {
+		if !accepted {
+			return o.hasQuorum() && staysHung(ctx, server)
+		}
+		// A full proxy lets new connections wait, and the application's would wait through each retry.
+		return evidence.FailureOf(timeout).Unsent && !o.inspector.guards.hasShare(server.Describe().Name)
+	}
 	openWatches(ctx, requests, skipsRetry, report)
 	o.inspector.noteResult(ctx, server, requests[0].err)
 	if !slices.ContainsFunc(requests, func(r *watchRequest) bool { return r.err != nil }) {
@@ -56,8 +62,11 @@ func (o *watchOpener) hasQuorum() bool {
 
 // openWatches opens the connections to one server, and calls report for each key. It gives up at the first
 // failure that retries do not end, so that a server that is down costs two timeouts however long the list is.
-// It costs one if skipsRetry says so after the first.
-func openWatches(ctx context.Context, requests []*watchRequest, skipsRetry func() bool, report stateReport) {
+// It costs one if skipsRetry says so after the first. That is told whether the server has accepted another watch.
+func openWatches(
+	ctx context.Context, requests []*watchRequest, skipsRetry func(timeout error, accepted bool) bool,
+	report stateReport,
+) {
 	longest := 1
 	for _, r := range requests {
 		longest = max(longest, len(r.keys))
@@ -76,7 +85,7 @@ func openWatches(ctx context.Context, requests []*watchRequest, skipsRetry func(
 				state = watchState(r.err)
 			case givenUp != nil:
 				state = *givenUp
-			case !accepted && isTimeout(r.err) && skipsRetry():
+			case isTimeout(r.err) && skipsRetry(r.err, accepted):
 				state = judge.WatchFailed
 				givenUp = &state
 			default:

@@ -1,0 +1,164 @@
+package poll
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"dlock/inspect/judge"
+)
+
+// A proxy has its own limit on connections, and a user without INFO cannot count the free ones. A full server then
+// shows only in that it takes no new connection while it replies on the open ones. Those never reconnect, so a server
+// that is down or has restarted cannot pass for a full one.
+
+// giveBackToFullNodes takes a guard that has just begun. If it has filled a node, it closes all connections of that
+// guard, and as many of earlier ones as it takes to leave half. The caller then watches its keys with fewer.
+func (gs *guards) giveBackToFullNodes(ctx context.Context, g *judge.Guard) (hasGivenBack bool) {
+	shares := make(map[string]int)
+	for _, node := range failedNodes(g) {
+		if gs.hasShare(node) {
+			continue
+		}
+		lists := gs.listsOpenTo(node)
+		if slices.ContainsFunc(lists, func(l *watchedList) bool { return l.getsReply(ctx, node) }) {
+			// One connection can still watch all keys, and no release should lose its guard altogether.
+			shares[node] = max(1, countOpenTo(node, lists)/2)
+		}
+	}
+	if len(shares) == 0 {
+		return false
+	}
+
+	gs.listToQuery(g).close()
+	for node, share := range shares {
+		lists := gs.listsOpenTo(node)
+		excess := countOpenTo(node, lists) - share
+		for _, l := range lists {
+			excess -= l.giveBack(node, excess)
+		}
+		gs.setShare(node, share)
+	}
+	return true
+}
+
+// failedNodes are those on which some watch of a guard could not be started.
+func failedNodes(g *judge.Guard) (nodes []string) {
+	for at, state := range g.States {
+		if state == judge.WatchFailed && !slices.Contains(nodes, at.Node) {
+			nodes = append(nodes, at.Node)
+		}
+	}
+	return nodes
+}
+
+func (gs *guards) hasShare(node string) bool {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	return gs.shares[node] > 0
+}
+
+func (gs *guards) setShare(node string, share int) {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	if gs.shares == nil {
+		gs.shares = make(map[string]int)
+	}
+	gs.shares[node] = share
+}
+
+// withinShares lowers a limit on connections, which is 0 for none, to the smallest share.
+func (gs *guards) withinShares(limit int) int {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	for _, share := range gs.shares {
+		limit = min(share, cmp.Or(limit, share))
+	}
+	return limit
+}
+
+// listsOpenTo returns the lists that have a connection to a node. The newest come first, since they have the least
+// time to lose.
+func (gs *guards) listsOpenTo(node string) (lists []*watchedList) {
+	gs.mu.Lock()
+	all := maps.Clone(gs.watches)
+	gs.mu.Unlock()
+	newestFirst := func(a, b *judge.Guard) int { return cmp.Compare(all[b].order, all[a].order) }
+	for _, g := range slices.SortedFunc(maps.Keys(all), newestFirst) {
+		if all[g].asList().countOpenTo(node) == 0 {
+			continue
+		}
+		l := gs.listToQuery(g)
+		if l != nil {
+			lists = append(lists, l)
+		}
+	}
+	return lists
+}
+
+func countOpenTo(node string, lists []*watchedList) (open int) {
+	for _, l := range lists {
+		open += l.countOpenTo(node)
+	}
+	return open
+}
+
+func (l *watchedList) countOpenTo(node string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.openTo(node))
+}
+
+// openTo returns the batches that a node still watches. The caller holds l.mu.
+func (l *watchedList) openTo(node string) (batches []*watchedBatch) {
+	_, isWatched := l.addrs[node]
+	if !isWatched {
+		return nil
+	}
+	for _, b := range l.batchOf {
+		isOpen := b.pending() && len(b.ends) > 0 && b.watches[node] != nil
+		if isOpen && !slices.Contains(batches, b) {
+			batches = append(batches, b)
+		}
+	}
+	return batches
+}
+
+// getsReply checks one of the list's connections to a node.
+func (l *watchedList) getsReply(ctx context.Context, node string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	batches := l.openTo(node)
+	if len(batches) == 0 {
+		return false
+	}
+	l.check(ctx, beforeFirstRound, batches[:1])
+	_, isWatched := l.addrs[node]
+	return isWatched
+}
+
+// giveBack closes up to so many of the batches that a node watches. Their keys count as no longer watched.
+func (l *watchedList) giveBack(node string, most int) (closed int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	batches := l.openTo(node)
+	batches = batches[:min(len(batches), max(0, most))]
+	for _, b := range batches {
+		b.isGivenBack = true
+		b.close()
+	}
+	return len(batches)
+}
+
+// close ends all connections of a list, which may be nil.
+func (l *watchedList) close() {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, b := range l.batchOf {
+		b.close()
+	}
+}
