@@ -26,7 +26,8 @@ func isMuchFaster(one, other time.Duration) bool { return one < other/3*2 }
 // needsAllNames reports whether no pattern can stand for the keys that the scan is to find. A search with a
 // survey makes do with the names of that, since the survey reports what it has left out.
 func (p *probe) needsAllNames(s *scanState) bool {
-	return s.discover && !s.survey.running || p.Scanned != nil || s.covering == allNames
+	reportsAll := p.Scanned != nil && !p.NamesOnly
+	return s.discover && !s.survey.running || reportsAll || s.covering == allNames
 }
 
 // expectedKeys is the size of the database. If the server does not report it, a long pass is assumed to go on.

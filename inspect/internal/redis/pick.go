@@ -40,7 +40,7 @@ func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string)
 			s.survey.inside++
 		}
 		switch {
-		case s.isLeftToStream(name):
+		case p.NamesOnly, s.isLeftToStream(name):
 		case libraries.IsIsolated(name):
 			locks = append(locks, name)
 		case !inScope && !isSampled && !keepsRow:
@@ -71,7 +71,7 @@ func (p *probe) pickEarly(ctx context.Context, c *cost, s *scanState, names []st
 			p.Scanned(name)
 		}
 		switch {
-		case !p.isInScope(s, name), !s.others.hasRoom(name):
+		case p.NamesOnly, !p.isInScope(s, name), !s.others.hasRoom(name):
 		case p.noteCompanion(s, name):
 			s.others.admit(name)
 		case p.of.libraries.Expects(name):
