@@ -21,6 +21,7 @@ const (
 	AgeUnproven  // it may be old enough, which a [Watch] can prove
 	ExpiresFirst // it may be old enough, but expires before a Watch would end
 	Unprovable   // it may be old enough, but a Watch cannot prove that
+	StatedLonger // see Conditions.SparesStated
 	Renewed
 	OwnerRunning  // its holder was seen running during the watch
 	Estimated     // it is overdue only by an estimate of its age

@@ -67,7 +67,7 @@ func (a *App) askRelease() cmd {
 	a.locks.MovedAt = a.now // who asks about a row has chosen it
 	age := a.leakAge()
 	if age != "" {
-		return a.releaseByAge([]string{age})
+		return a.releaseByAge([]string{age}, release.Conditions{SparesStated: true})
 	}
 	return a.openRelease("", []*inspect.Lock{a.subject()}, nil)
 }
@@ -75,7 +75,7 @@ func (a *App) askRelease() cmd {
 func (a *App) releaseBy(arg string) cmd {
 	fields := strings.Fields(arg)
 	if len(fields) > 0 && fields[0] == "held" {
-		return a.releaseByAge(fields[1:])
+		return a.releaseByAge(fields[1:], release.Conditions{})
 	}
 	switch arg {
 	case "":
@@ -111,8 +111,9 @@ func (a *App) releaseByOwner() cmd {
 	return a.perform(a.dialog.OpenReleaseByOwner(what, locks, owned.Tokens, a.dialogSetup(locks), a.now))
 }
 
-// releaseByAge opens the dialog for the locks that match a glob, or else for those of the selected group.
-func (a *App) releaseByAge(args []string) cmd {
+// releaseByAge opens the dialog for the locks that match a glob, or else for those of the selected group. It adds
+// the age to the conditions.
+func (a *App) releaseByAge(args []string, c release.Conditions) cmd {
 	const usage = "usage: release held TIME [GLOB], with a time that no healthy hold lasts, such as 1m"
 	if len(args) == 0 || len(args) > 2 {
 		return a.complain(usage)
@@ -142,7 +143,8 @@ func (a *App) releaseByAge(args []string) cmd {
 	})
 	what := screen.Live.Key(scope) + fn.OnlyIf(a.live.Scan.Passes == 0, " (found so far)")
 	a.dialogs++
-	return a.perform(a.dialog.OpenReleaseByAge(what, locks, heldFor, a.dialogSetup(locks), a.now))
+	c.HeldFor = heldFor
+	return a.perform(a.dialog.OpenReleaseByAge(what, locks, c, a.dialogSetup(locks), a.now))
 }
 
 func (a *App) dialogSetup(locks []*inspect.Lock) releasedialog.Setup {

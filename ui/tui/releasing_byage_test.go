@@ -99,6 +99,27 @@ func TestXOnTheRowOfALargeLeakOpensTheReleaseThatItsPanelAdvises(t *testing.T) {
 	}
 }
 
+func TestXOnTheRowOfALeakLeavesOutALockWithALongerStatedLimit(t *testing.T) {
+	t.Parallel()
+	snap := shop(1000, 0)
+	for _, l := range snap.Locks[1:22] {
+		l.Expiry.At = t0.Add(time.Hour)
+	}
+	for _, l := range snap.Locks[2:21] {
+		l.Findings = []inspect.Finding{{ID: "leaked", Severity: inspect.Low}}
+	}
+	snap.Locks[1].Findings = []inspect.Finding{{ID: "leak", Severity: inspect.Medium}}
+	opened := func(stated *inspect.Statement) *testScreen {
+		snap.Locks[21].Stated = stated
+		s := foldedScreen(t, 120, 36, Config{}, snap)
+		s.mustShow("then press X to watch")
+		s.app.onKey(draw.Key{Name: "X", Typed: "X", At: s.now})
+		return s
+	}
+	opened(nil).mustShow("Reading 21 locks")
+	opened(&inspect.Statement{Glob: snap.Locks[21].ID.Key, MaxHold: 2 * time.Hour}).mustShow("Reading 20 locks")
+}
+
 func TestReleaseOwnerSelectsLikeTheCommandLine(t *testing.T) {
 	s := writableScreen(t)
 	s.set("lock:a", "web-3", time.Hour)

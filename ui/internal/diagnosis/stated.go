@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	releasing "dlock/inspect/release"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
@@ -134,29 +135,37 @@ func (c Case) breaksStatement() bool {
 	return c.Standing == inspect.PastLimit || c.Standing == inspect.Lapsed
 }
 
-// matchesOtherLimits reports whether the glob of a stated leak may also match locks whose holds may last longer.
-func matchesOtherLimits(s *inspect.Snapshot, glob string, own *inspect.Statement) bool {
-	ownLimit, _ := own.Limit()
-	mayLastLonger := func(other *inspect.Statement) bool {
-		limit, isLimited := other.Limit()
-		return !isLimited || limit > ownLimit
+// matchesOtherLimits reports whether the release of a leak by its glob may also take locks whose holds may last longer.
+func (c explainedLock) matchesOtherLimits(glob string) bool {
+	age := c.overdueAge()
+	own := c.Lock.Stated
+	matchesLock := func(is func(*inspect.Statement) bool) bool {
+		return slices.ContainsFunc(c.Snapshot.Locks, func(l *inspect.Lock) bool {
+			return l.Companion == nil && is(l.Stated) && dialect.GlobMatches(glob, l.ID.Key)
+		})
 	}
-	for i := range s.Statements {
-		other := &s.Statements[i]
-		name, _ := other.Key()
-		isExempted := dialect.GlobMatches(glob, cmp.Or(name, other.Glob)) && other.WinsOver(own)
-		if isExempted && mayLastLonger(other) {
+	if own != nil {
+		group := inspect.Statement{Glob: glob}
+		isUnstated := func(s *inspect.Statement) bool { return s == nil }
+		// A stated limit says nothing about the locks that it does not cover.
+		if releasing.MayOutlast(own, age) || !group.IsCoveredBy([]string{own.Glob}) || matchesLock(isUnstated) {
 			return true
 		}
 	}
-	isOtherLock := func(l *inspect.Lock) bool {
-		return l.Companion == nil && dialect.GlobMatches(glob, l.ID.Key) && mayLastLonger(l.Stated)
+	if c.SparesStated {
+		return false
 	}
-	group := inspect.Statement{Glob: glob}
-	return !group.IsCoveredBy([]string{own.Glob}) || slices.ContainsFunc(s.Locks, isOtherLock)
+
+	// A lock that is free now may be held by the time of the release.
+	exemptsSome := func(other inspect.Statement) bool {
+		name, _ := other.Key()
+		return releasing.MayOutlast(&other, age) && dialect.GlobMatches(glob, cmp.Or(name, other.Glob))
+	}
+	mayOutlast := func(s *inspect.Statement) bool { return releasing.MayOutlast(s, age) }
+	return slices.ContainsFunc(c.Snapshot.Statements, exemptsSome) || matchesLock(mayOutlast)
 }
 
-// endLeakWithOtherLimits releases one lock, since a release takes no statements and could not tell the others apart.
+// endLeakWithOtherLimits releases one lock, since a typed release by age would take the others too.
 func (c explainedLock) endLeakWithOtherLimits(glob string) []Step {
 	if c.Named && c.asked != nil && c.asked.Status.Name == inspect.StatusLeaked {
 		c.Case = *c.asked

@@ -138,6 +138,19 @@ func TestAStatedLeakWithoutHistoryHasOneRelease(t *testing.T) {
 	harness.WantPhrases(t, e.Out, "by their keys")
 }
 
+func TestTheListOfAReleaseByAgeMarksLocksThatAreStatedToLastLonger(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	for _, key := range []string{"lock:order:1", "lock:order:2"} {
+		s.SetIdle(key, uuid.NewString(), 5*time.Hour)
+	}
+	e := s.Run("release", "--match", "lock:order:*", "--if-held-for", "1s", "--watch", "--yes", "--max-hold=lock:order:1=3h")
+	harness.WantCode(t, e, exit.OK)
+	if strings.Count(e.Err, "yes, but stated with a limit of 3h") != 1 {
+		t.Error(e.Err)
+	}
+}
+
 func TestAMissingLeaderIsASuspectAtFirst(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)

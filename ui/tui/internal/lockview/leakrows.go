@@ -97,7 +97,7 @@ func (v *View) LeakAge(sc *screen.Context) string {
 	} else if !leadsLargeLeak(sc, first) {
 		return ""
 	}
-	verdict := sc.Verdict(first)
+	verdict := onLeakRow(sc).Verdict(first)
 	if !verdict.EndsLeak {
 		return ""
 	}

@@ -127,11 +127,11 @@ func (d *Dialog) open(locks int, setup Setup, create func() (*releaseDialog, Eff
 }
 
 // OpenReleaseByAge watches the locks for some time, and then opens the release dialog for those that have stayed
-// unchanged. scope names the locks, such as "lock:orders:*".
+// unchanged. scope names the locks, such as "lock:orders:*". Of the conditions it needs HeldFor.
 func (d *Dialog) OpenReleaseByAge(
-	scope text.Safe, locks []*inspect.Lock, heldFor time.Duration, setup Setup, now time.Time,
+	scope text.Safe, locks []*inspect.Lock, c release.Conditions, setup Setup, now time.Time,
 ) Effect {
-	r, e := newReleaseByAge(scope+" held for "+text.Exact(heldFor), locks, heldFor, now)
+	r, e := newReleaseByAge(scope+" held for "+text.Exact(c.HeldFor), locks, c, now)
 	if r != nil {
 		d.release = r
 		r.setup = setup

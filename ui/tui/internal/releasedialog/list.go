@@ -72,6 +72,9 @@ func (d *releaseDialog) list(sc *screen.Context, w int) (lines []string, optiona
 		case t.stage == stageReady && t.MayBeInUse():
 			st = sc.Weak
 			outcome = "may be in use; " + outcome
+		case t.stage == stageReady && t.statedMark() != "":
+			st = sc.Weak
+			outcome = t.statedMark() + "; " + outcome
 		}
 		l := table.Row(draw.NewLine(w), *t).Add(st, glyph+" ")
 		isAsked := d.step == releaseConfirming && t.stage == stageReady && !slices.Contains(postponed, t)
@@ -103,9 +106,13 @@ func (t *attempt) needsReview(sc *screen.Context, readAt time.Time) bool {
 	facts := t.facts()
 	_, state := sc.HolderFact(&facts, t.owner())
 	_, isActive := t.alive(sc, readAt)
-	mayBeRunning := state == holder.Alive || isActive || t.NeedsOwnQuestion()
+	mayBeRunning := state == holder.Alive || isActive || t.NeedsOwnQuestion() || t.statedMark() != ""
 	mayBeData := t.mayBeData() || policy.NeedsCheck(&t.lock) || t.lock.StoresRecord()
 	return mayBeRunning || mayBeData || len(t.Plan.Also) > 0
+}
+
+func (t *attempt) statedMark() text.Safe {
+	return words.StatedToOutlast(&t.history, t.Conditions.HeldFor)
 }
 
 // briefPlan is [attempt.planCell] for one line, with the most important first.

@@ -12,6 +12,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/judge"
+	"dlock/inspect/release"
 	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/tuitest"
@@ -75,7 +76,7 @@ func (r *watchRig) locks() (locks []*inspect.Lock) {
 }
 
 func (r *watchRig) byAge() Effect {
-	return r.OpenReleaseByAge("*", r.locks(), time.Minute, Setup{}, r.now)
+	return r.OpenReleaseByAge("*", r.locks(), release.Conditions{HeldFor: time.Minute}, Setup{}, r.now)
 }
 
 func (r *watchRig) perform(e Effect) {
