@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore/typed"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
@@ -237,8 +238,11 @@ func (a *App) openByName(arg string) cmd {
 	if err != nil || name == "" {
 		return a.complain("usage: lock NAME (double-quote names with special characters)")
 	}
+	hasName := func(l *inspect.Lock) bool {
+		return diagnosis.StandsFor(name, l.ID.Key) || diagnosis.StandsFor(name, l.Resource)
+	}
 	for _, o := range slices.Compact(append([]*App{a}, a.onView()...)) {
-		if l := fn.Find(o.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == name || l.Resource == name }); l != nil {
+		if l := fn.Find(o.shown.Locks, hasName); l != nil {
 			o.focused().openLock(*l)
 			return nil
 		}

@@ -74,6 +74,9 @@ func (f *Factory) KeyOrGlobArgs(c *cobra.Command, args []string) ([]string, erro
 		loose = len(before)
 	}
 	meant := append(typed.Globs(globs[:loose]), globs[loose:]...)
+	if !c.Flags().Changed("from") {
+		meant = f.unmaskGlobs(c.Context(), meant)
+	}
 	for _, d := range append([]*Factory{f}, f.Fleet...) {
 		d.Settings.TypedMatch = globs
 		d.Settings.Look.Match = meant

@@ -75,7 +75,7 @@ func TestExporterMasksSecretsAndCommandsStillGetTheAges(t *testing.T) {
 
 	saved := savedAs(t, "locks.json", bodyOf(t, address+"/locks"))
 	get := func(key string) harness.Result { return s.Run("get", key, "--from", saved) }
-	harness.WantOnEitherStream(t, get(dialect.MaskName(sessionLock)), "dlock ls 'lock:session:*'", "!dlock release")
+	harness.WantOnEitherStream(t, get(dialect.MaskName(sessionLock)), "dlock why "+dialect.MaskName(sessionLock), "!dlock release")
 	harness.WantOnEitherStream(t, get(sessionLock), "dlock release "+sessionLock+" --token "+dialect.Mask(token))
 	harness.WantOnEitherStream(t, get(emailLock), "dlock release "+emailLock)
 	harness.WantOnEitherStream(t, get("vault:lease:db"), "dlock why vault:lease:db", "!dlock release")

@@ -272,7 +272,7 @@ func TestCommandsFindALockThatIsNamedAfterAURL(t *testing.T) {
 	harness.WantPhrases(t, bodyOf(t, address+"/metrics"), `dlock_locks{group="sync:postgres:*",state="held"} 1`)
 	harness.WantPhrases(t, laptopOf(s).Run("get", key, "--exporter", address).Out, "its stated limit is 1h")
 	saved := savedAs(t, "locks.json", bodyOf(t, address+"/locks"))
-	harness.WantPhrases(t, s.Run("get", dialect.MaskName(key), "--from", saved).Out, "dlock ls 'lock:sync:postgres:*'")
+	harness.WantPhrases(t, s.Run("get", dialect.MaskName(key), "--from", saved).Out, "dlock why "+dialect.MaskName(key))
 
 	file := filepath.Join(t.TempDir(), "audit.jsonl")
 	harness.WantCode(t, s.Run("release", key, "--token", dialect.Mask(token), "--yes", "--audit", file), exit.OK)

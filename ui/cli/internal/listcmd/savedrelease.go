@@ -8,7 +8,6 @@ import (
 	"dlock/inspect/release/policy"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/cmdline"
-	"dlock/ui/internal/text"
 )
 
 // savedRelease adds the commands that release a stuck lock from a file. An exporter's verdict rests on history
@@ -20,7 +19,7 @@ func savedRelease(pg *output.Page, l *inspect.Lock) {
 	if isWithheld(l) {
 		pg.Line("")
 		pg.Paragraph(0, "The file masks the name or the value that a release needs. With your --node or --profile, run:")
-		pg.Line("  %s", lookUp(l.ID.Key))
+		pg.Line("  %s", cmdline.Command("why", []string{l.ID.Key}))
 		return
 	}
 	// A file does not say whether only the exporter's globs have made a lock of the key.
@@ -49,14 +48,6 @@ func isWithheld(l *inspect.Lock) bool {
 		return dialect.IsHidden(o.Token) || !isHash && dialect.IsMaskedName(o.Token)
 	}
 	return dialect.IsMaskedName(l.ID.Key) || slices.ContainsFunc(l.Owners, isHidden)
-}
-
-// lookUp returns the command that reads from the servers what a file lacks.
-func lookUp(key string) text.Safe {
-	if dialect.IsMaskedName(key) {
-		return cmdline.Command("ls", []string{dialect.FoldName(key)})
-	}
-	return cmdline.Command("why", []string{key})
 }
 
 func releaseHelps(s inspect.Status) bool {

@@ -13,9 +13,14 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 )
 
-// resolve finds the token of a claim that has only its hash, and reports a failure as the command would. A list masks
-// dlock's own token if the key is declared data, or if another node has a value that may be a secret.
+// resolve finds the resource and the token of a claim that has only their hashes, and reports a failure as the command
+// would. A list masks dlock's own token if the key is declared data, or if another node has a value that may be a secret.
 func (l *Locker) resolve(ctx context.Context, f *cmdutil.Factory, by *claim) error {
+	// The role of a holder need not allow a scan, and its resource may only look masked.
+	key, _ := f.FindKey(ctx, lockcore.Key(l.prefix, by.resource))
+	if key != "" {
+		by.resource = strings.TrimPrefix(key, l.prefix)
+	}
 	if by.hash == "" {
 		return nil
 	}

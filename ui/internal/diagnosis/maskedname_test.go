@@ -1,0 +1,38 @@
+package diagnosis
+
+import (
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"dlock/inspect/dialect"
+	_ "dlock/lockcore/testdata/seedtest"
+)
+
+func TestAMaskedNameStandsForItsKeyAndForNoOther(t *testing.T) {
+	segment := rapid.SampledFrom([]string{
+		"lock", "order", "42", "session", "tenant=zeta", "tenant=acme", "jane@example.com", "https://example.org/a?b=c",
+		"k3Jd9sLq2mZx8VbN4tYw7RcE", "0f8fad5b-d9cb-469f-a165-70867728950e", "job[1]", "sha256:0123456789abcdef", "",
+	})
+	anyKey := rapid.Map(rapid.SliceOfN(segment, 1, 6), func(segments []string) string { return strings.Join(segments, ":") })
+	rapid.Check(t, func(t *rapid.T) {
+		key, other := anyKey.Draw(t, "key"), anyKey.Draw(t, "other")
+		name := dialect.MaskName(key)
+		if !StandsFor(name, key) || StandsFor(name, other) != (other == key) || StandsFor(name, key+"x") {
+			t.Fatalf("%q is the mask of %q, and not of %q", name, key, other)
+		}
+		for _, part := range PlainParts(name) {
+			if !strings.Contains(key, part) {
+				t.Fatalf("%q is no part of %q", part, key)
+			}
+		}
+	})
+}
+
+func TestTheMaskOfAnotherVersionLeadsToItsKey(t *testing.T) {
+	name := "lock:" + dialect.Mask("nightly") + ":" + dialect.Mask("eu:west") + ":end"
+	if !StandsFor(name, "lock:nightly:eu:west:end") || StandsFor(name, "lock:nightly:eu:east:end") {
+		t.Error(name)
+	}
+}
