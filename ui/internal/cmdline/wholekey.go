@@ -17,7 +17,7 @@ func ReleaseWhole(l *inspect.Lock, target inspect.Target, access Access) Release
 		return each
 	}
 
-	options, replicaNote, _ := toPrimary(l, target, access.Options)
+	options, replicaNote, _ := toPrimary(l, target, access.forRelease())
 	notes := []text.Safe{replicaNote, access.note()}
 	var own []string
 	var hold release.HoldID

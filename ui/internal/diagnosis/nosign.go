@@ -121,6 +121,9 @@ func (c explainedLock) ifItIsALock() text.Safe {
 		return condition + "repeat this with --entry NAME for the release of an entry."
 	case stored.Type == "string" && c.hasRelease():
 		options := onlyIf(len(c.Access.Options) > 0, " with the same connection options")
+		if c.Access.ReleaseOptions != nil {
+			options = " with --node"
+		}
 		return condition + "run dlock release KEY" + c.databaseOption() + options + "."
 	case stored.problem != "":
 		return condition + "remove it with the program that created it: " + words.Prose(stored.problem) + "."

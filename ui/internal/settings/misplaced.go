@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 )
 
 // TOML gives each key to the last heading above it, so a line that is appended to a file can land in a table that is
@@ -160,5 +161,27 @@ func (s *Settings) Misplaced() []Unused {
 	for _, m := range s.file.misplaced {
 		all = append(all, Unused{Key: m.key, Where: document.Prose(s.file.at(m.line)), Why: m.advice()})
 	}
-	return all
+	return append(all, s.strayStatements()...)
+}
+
+// strayStatements lists the tables of the profiles that have nothing but statements, and are not selected. A typo
+// in a heading such as [profile.prod.max_hold] makes such a profile.
+func (s *Settings) strayStatements() (stray []Unused) {
+	profiles, _ := s.file.root[keyProfile].(map[string]any)
+	isSetting := func(key string) bool { return !isStatementTable(key) }
+	for _, name := range s.file.names() {
+		table, _ := profiles[name].(map[string]any)
+		keys := s.file.inOrder([]string{keyProfile, name}, table)
+		if slices.Contains(s.profiles, name) || slices.ContainsFunc(keys, isSetting) {
+			continue
+		}
+		for _, key := range keys {
+			stray = append(stray, Unused{
+				Key:   key,
+				Where: document.Prose(s.file.at(s.file.lines[pathOf(keyProfile, name, key)])),
+				Why:   "the profile " + string(text.Argument(name)) + " has only statements; check its name in the heading",
+			})
+		}
+	}
+	return stray
 }

@@ -87,3 +87,18 @@ func TestAProfileMayBeNamedLikeASetting(t *testing.T) {
 		}
 	}
 }
+
+func TestAProfileWithOnlyStatementsIsNamedUnlessItIsSelected(t *testing.T) {
+	file := writeFile(t, "[profile.prod]\nnodes = ['redis://h']\n[profile.prod.leaders]\n'lock:b' = 1\n"+
+		"[profile.prd.max_hold]\n'lock:a' = '2h'\n")
+	env := []string{"DLOCK_CONFIG=" + file}
+	got := strings.Join(DescribeUnused(resolved(t, []string{"--profile", "prod"}, env, false).Misplaced()), "\n")
+	want := "not used: max_hold (" + file + ":5), because the profile prd has only statements; check its name in the heading"
+	if got != want {
+		t.Error(got)
+	}
+	stray := resolved(t, []string{"--profile", "prd"}, env, false).Misplaced()
+	if len(stray) > 0 {
+		t.Errorf("%+v", stray)
+	}
+}

@@ -103,18 +103,32 @@ func (s *Settings) resolveAgainstURLs() error {
 }
 
 // conflict names a variable and a profile that select different servers, "" if there are none.
-// Nothing is written then. Only dlock's own variable is a deliberate override of the default profile.
+// Nothing is written then, unless it only [Settings.overridesDefaultProfile].
 func (s *Settings) conflict() string {
-	nodes := s.From("node")
-	overridesDefault := nodes.where == "DLOCK_NODES" && s.From("profile").Kind == FromProfile
-	overridesProfile := !s.ownNodes && nodes.Kind == FromEnv && s.foreignNodes()
-	if !overridesProfile || overridesDefault {
+	if !s.overridesProfile() || s.overridesDefaultProfile() {
 		return ""
 	}
-	if slices.Equal(s.Nodes, splitAll(s.chosen["nodes"].values)) {
+	return fmt.Sprintf("the conflict between %s and profile %s", s.From("node"), s.profile)
+}
+
+// overridesProfile reports whether a variable selects other servers than the profile does.
+func (s *Settings) overridesProfile() bool {
+	isByVariable := !s.ownNodes && s.From("node").Kind == FromEnv && s.foreignNodes()
+	return isByVariable && !slices.Equal(s.Nodes, splitAll(s.chosen["nodes"].values))
+}
+
+// overridesDefaultProfile reports whether dlock's own variable does that to the default profile. A crontab does so on
+// purpose, but in a shell the variable may be forgotten.
+func (s *Settings) overridesDefaultProfile() bool {
+	return s.overridesProfile() && s.From("node").where == "DLOCK_NODES" && s.From("profile").Kind == FromProfile
+}
+
+// WhyReleaseNeedsNode explains that a release and an undo need the option --node, and is "" if they do not.
+func (s *Settings) WhyReleaseNeedsNode() string {
+	if !s.overridesDefaultProfile() {
 		return ""
 	}
-	return fmt.Sprintf("the conflict between %s and profile %s", nodes, s.profile)
+	return fmt.Sprintf("DLOCK_NODES overrides the default profile %s; unset it, or name its servers with --node", s.profile)
 }
 
 // ConflictWarning explains that a variable overrides the nodes of the profile, "" if none does.

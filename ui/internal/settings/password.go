@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 
 	"dlock/lockcore/node"
@@ -22,15 +23,35 @@ type passwordSource struct {
 	lastVar           string // a variable of other programs, after the profile
 	to                *string
 	changing          *node.PasswordSource
+	spaced            *string
+}
+
+// SpacedPasswords names the files whose password ends with a space, which an editor does not show. That space is sent,
+// since it may belong to the password.
+type SpacedPasswords struct{ server, sentinel string }
+
+// Explain adds the likely cause to a node's error that is about a wrong password.
+func (p SpacedPasswords) Explain(nodeError string) string {
+	file := p.server
+	if strings.Contains(nodeError, "sentinel lookup") {
+		file = p.sentinel
+	}
+	// Redis and etcd, PostgreSQL, and MySQL.
+	rejections := []string{"wrong password", "password authentication failed", "using password: YES"}
+	isRejection := slices.ContainsFunc(rejections, func(words string) bool { return strings.Contains(nodeError, words) })
+	if file == "" || !isRejection {
+		return nodeError
+	}
+	return nodeError + "; the password in " + file + " ends with a space"
 }
 
 // resolvePasswords reads the passwords that no URL has.
 func (s *Settings) resolvePasswords() error {
 	sources := []passwordSource{
 		{"password", "DLOCK_PASSWORD", "DLOCK_PASSWORD_FILE", keyPasswordEnv,
-			keyPasswordFile, "REDISCLI_AUTH", &s.Password, &s.PasswordSource},
+			keyPasswordFile, "REDISCLI_AUTH", &s.Password, &s.PasswordSource, &s.Spaced.server},
 		{"sentinel-password", "DLOCK_SENTINEL_PASSWORD", "DLOCK_SENTINEL_PASSWORD_FILE", keySentinelPasswordEnv,
-			keySentinelPasswordFile, "", &s.SentinelPassword, &s.sentinelSource},
+			keySentinelPasswordFile, "", &s.SentinelPassword, &s.sentinelSource, &s.Spaced.sentinel},
 	}
 	for _, source := range sources {
 		if source.name == "password" && s.Askpass {
@@ -94,7 +115,9 @@ func (s *Settings) readPassword(source passwordSource) (string, Origin, error) {
 		return value, Origin{FromEnv, source.variable}, nil
 	}
 	if file := s.env[source.fileVar]; file != "" {
-		value, err := s.changingFile(source, file, "the file named by "+source.fileVar)
+		what := "the file named by " + source.fileVar
+		value, err := s.changingFile(source, file, what)
+		source.checkEnd(value, what)
 		return value, Origin{FromEnv, source.fileVar}, err
 	}
 
@@ -112,12 +135,19 @@ func (s *Settings) readPassword(source passwordSource) (string, Origin, error) {
 	case hasFile:
 		what := byFile.from.where + ": the file named by " + source.keyFile
 		value, err := s.changingFile(source, s.path(byFile.values[0]), what)
+		source.checkEnd(value, "the profile's "+source.keyFile)
 		return value, byFile.from, err
 	}
 	return s.env[source.lastVar], Origin{FromEnv, source.lastVar}, nil
 }
 
-// PasswordFile reads a password from a file, without a trailing newline. what names the file in
+func (source passwordSource) checkEnd(password, file string) {
+	if strings.TrimRight(password, " \t") != password {
+		*source.spaced = file
+	}
+}
+
+// PasswordFile reads a password from a file, without the line breaks at its end. what names the file in
 // errors, since name may be the password itself by mistake. A world-readable file is accepted,
 // since containers get their secrets that way, and causes a warning when nodes are opened.
 func (s *Settings) PasswordFile(name, what string) (string, error) {
@@ -133,7 +163,7 @@ func readPasswordFile(name, what string) (string, os.FileInfo, error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("%s cannot be read: %s", what, OSReason(err))
 	}
-	password := strings.TrimSuffix(strings.TrimSuffix(string(data), "\n"), "\r")
+	password := strings.TrimRight(string(data), "\r\n")
 	if password == "" {
 		return "", nil, fmt.Errorf("%s is empty", what)
 	}

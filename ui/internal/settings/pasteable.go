@@ -4,9 +4,11 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dlock/inspect/dialect"
+	"dlock/lockcore/node"
 	"dlock/ui/internal/cmdline"
 )
 
@@ -52,6 +54,7 @@ func (s *Settings) Pasteable() []string {
 // ReleaseAccess is what a printed release command needs to know of these settings.
 func (s *Settings) ReleaseAccess() cmdline.Access {
 	access := cmdline.Access{Options: s.Pasteable(), User: s.User, ReadOnlyBy: s.ReadOnlyBy()}
+	access.ReleaseOptions = s.PasteableWithRequiredNodes()
 	access.VerdictOptions = s.repeatedStatements()
 	if !s.hasTLSOnlyForExporter() { // or Options has it
 		access.VerdictOptions = append(access.VerdictOptions, s.repeatedExporter()...)
@@ -74,15 +77,40 @@ func (s *Settings) ReleaseAccess() cmdline.Access {
 	return access
 }
 
+// PasteableWithRequiredNodes is [Settings.Pasteable] with the --node that [Settings.WhyReleaseNeedsNode] asks for. It is
+// nil if a release needs none.
+func (s *Settings) PasteableWithRequiredNodes() []string {
+	if !s.overridesDefaultProfile() {
+		return nil
+	}
+	return s.pasteableForNodes(s.Nodes)
+}
+
 // PasteableForNode is [Settings.Pasteable] for a command that uses only the node with this index.
-func (s *Settings) PasteableForNode(i int) []string {
-	one := *s
-	one.Nodes = s.Nodes[i : i+1]
-	one.origins = maps.Clone(s.origins)
-	one.origins["node"] = Origin{FromFlag, "--node"}
-	options := one.Pasteable()
-	if one.foreignNodes() && !s.foreignNodes() { // a profile's login applies to --node only if both are options
+func (s *Settings) PasteableForNode(i int) []string { return s.pasteableForNodes(s.Nodes[i : i+1]) }
+
+func (s *Settings) pasteableForNodes(nodes []string) []string {
+	named := *s
+	named.Nodes = nodes
+	named.origins = maps.Clone(s.origins)
+	named.origins["node"] = Origin{FromFlag, "--node"}
+	options := named.Pasteable()
+	if s.overridesDB { // --db does not override the database in the URL of --node
+		for i := range nodes {
+			options[2*i+1] = withDatabase(options[2*i+1], s.DB)
+		}
+	}
+	if named.foreignNodes() && !s.foreignNodes() { // a profile's login applies to --node only if both are options
 		options = append(options, "--profile", s.profile)
 	}
 	return options
+}
+
+// withDatabase replaces the database of a Redis URL that names one.
+func withDatabase(raw string, db int) string {
+	u, err := node.ParseURL(raw)
+	if err != nil || u.DB < 0 {
+		return raw
+	}
+	return regexp.MustCompile(`(/|\?db=)\d+/?(\?|$)`).ReplaceAllString(raw, "${1}"+strconv.Itoa(db)+"${2}")
 }

@@ -84,6 +84,7 @@ type Access struct {
 	TLS, Insecure                  bool
 	// PasswordSource takes the place of Password where that may change; else it is nil.
 	PasswordSource node.PasswordSource
+	Spaced         SpacedPasswords
 	// Tunnel makes connections through the command Via; nil for direct ones.
 	Tunnel *reach.Tunnel
 	Via    string

@@ -3,9 +3,11 @@ package cmdutil
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/settings"
 	"dlock/ui/internal/text"
 )
 
@@ -13,6 +15,7 @@ import (
 type redactingInspector struct {
 	Inspector
 	redactor redactor
+	spaced   settings.SpacedPasswords
 	debug    *slog.Logger
 }
 
@@ -40,7 +43,7 @@ func (g *redactingInspector) Watch(ctx context.Context, emit func(inspect.Snapsh
 	return g.Inspector.Watch(ctx, func(s inspect.Snapshot) {
 		locks := g.redactor.changedLocks(&kept, s.Locks)
 		s.Locks = nil
-		s = g.redactor.snapshot(s)
+		s = g.explainLogins(g.redactor.snapshot(s))
 		s.Locks = locks
 		emit(g.log("watch", s, nil))
 	})
@@ -58,7 +61,20 @@ func (g *redactingInspector) Scripting(ctx context.Context, t inspect.Target) []
 }
 
 func (g *redactingInspector) redactAndLog(what string, s inspect.Snapshot, err error) inspect.Snapshot {
-	return g.log(what, g.redactor.snapshot(s), err)
+	return g.log(what, g.explainLogins(g.redactor.snapshot(s)), err)
+}
+
+// explainLogins points to a password's file if that is the likely cause of a node's error.
+func (g *redactingInspector) explainLogins(s inspect.Snapshot) inspect.Snapshot {
+	if g.spaced == (settings.SpacedPasswords{}) {
+		return s
+	}
+	s.Target.Nodes = slices.Clone(s.Target.Nodes)
+	for i := range s.Target.Nodes {
+		n := &s.Target.Nodes[i]
+		n.Error = g.spaced.Explain(n.Error)
+	}
+	return s
 }
 
 func (g *redactingInspector) log(what string, s inspect.Snapshot, err error) inspect.Snapshot {

@@ -41,7 +41,6 @@ func newServerAuth(s *settings.Settings, o options) (*serverAuth, error) {
 		if err != nil {
 			return nil, exit.Usagef("%s", err)
 		}
-		line = strings.TrimRight(line, "\r\n")
 		user, password, ok := strings.Cut(line, ":")
 		hasBoth := ok && user != "" && password != ""
 		if !hasBoth || strings.ContainsAny(line, "\r\n") {

@@ -190,7 +190,7 @@ func (l *Locker) heldBy(resource string, e *lockcore.NotAcquiredError) string {
 
 	key := lockcore.Key(l.prefix, resource)
 	if e.Owner == lockcore.DoubtOwner {
-		options := append([]string{"--owner", e.Owner}, l.repeated...)
+		options := append([]string{"--owner", e.Owner}, l.forRelease...)
 		return fmt.Sprintf("%s is in doubt since a restart, because an earlier holder may still have it, %s; if none is running, use: %s",
 			text.Argument(resource), left, cmdutil.ShellCommand("release", []string{key}, options...))
 	}
@@ -275,7 +275,7 @@ func (l *Locker) reasons(nodes []lockcore.NodeError) string {
 		clean := func(s string) string {
 			return string(text.CleanMax(cmdutil.WithOptionHint(l.secrets.Redact(s)), 500))
 		}
-		parts = append(parts, clean(strings.Join(names, ", "))+" "+clean(shared))
+		parts = append(parts, clean(strings.Join(names, ", "))+" "+clean(l.spaced.Explain(shared)))
 	}
 	return strings.Join(parts, "; ")
 }

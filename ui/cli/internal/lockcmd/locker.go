@@ -63,8 +63,10 @@ type Locker struct {
 	*lockcore.Locker
 	nodes      []*node.Node
 	secrets    node.Secrets
+	spaced     settings.SpacedPasswords
 	prefix     string
 	repeated   []string // the options that a suggested command needs
+	forRelease []string // those of a suggested release
 	ACLCommand string
 	timeout    time.Duration // of a round trip
 	// limitedByTTL says that half the TTL ends the wait for a node before the timeout does.
@@ -112,8 +114,10 @@ func openWith(f *cmdutil.Factory, s *settings.Settings, l Lease) (*Locker, error
 		Locker:       locker,
 		nodes:        nodes,
 		secrets:      f.Settings.Secrets(),
+		spaced:       f.Settings.Spaced,
 		prefix:       f.Settings.Prefix(),
 		repeated:     f.Settings.Repeated(),
+		forRelease:   releaseOptions(f),
 		ACLCommand:   aclCommand(f),
 		timeout:      s.Timeout,
 		limitedByTTL: ttl/2 < s.Timeout,
@@ -124,6 +128,14 @@ func openWith(f *cmdutil.Factory, s *settings.Settings, l Lease) (*Locker, error
 		return nil, err
 	}
 	return opened, nil
+}
+
+func releaseOptions(f *cmdutil.Factory) []string {
+	withNodes := f.Settings.PasteableWithRequiredNodes()
+	if withNodes != nil {
+		return withNodes
+	}
+	return f.Settings.Repeated()
 }
 
 // checkIndependent refuses nodes that are fewer independent servers than they seem to be, before
@@ -201,7 +213,7 @@ func (l *Locker) leftoverWarning(resource string, token lockcore.Token) string {
 	return fmt.Sprintf("released %s, but the key may stay on other nodes until it expires: %s; "+
 		"the next holder then tolerates fewer node failures, so release it again when those nodes reply: %s",
 		text.Argument(resource), l.reasons(nodes),
-		cmdutil.ShellCommand("release", []string{key}, append([]string{"--token", token.String()}, l.repeated...)...))
+		cmdutil.ShellCommand("release", []string{key}, append([]string{"--token", token.String()}, l.forRelease...)...))
 }
 
 // servers names the servers that have the lock on resource, for results in text.
