@@ -13,7 +13,6 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/inspect/store"
-	_ "dlock/lockcore/testdata/seedtest"
 )
 
 var errNoGreeting = &evidence.Failure{Cause: evidence.TimedOut, Unsent: true}

@@ -7,7 +7,6 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect/dialect"
-	_ "dlock/lockcore/testdata/seedtest"
 )
 
 func TestAMaskedNameStandsForItsKeyAndForNoOther(t *testing.T) {
