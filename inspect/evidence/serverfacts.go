@@ -84,6 +84,8 @@ type Facts struct {
 
 	CachedScripts Maybe[int64] // 0 shows that no client of dlock has used this run
 
+	Errors *ErrorCounts // of other clients, since the first reading; nil if no release or renewal may have failed
+
 	Marker Marker
 	Peers  *[]Peer // nil if none is known
 
@@ -91,6 +93,14 @@ type Facts struct {
 	// says why its list may lack locks ("is a standby").
 	Remarks *[]Remark
 	Lacks   string
+}
+
+// ErrorCounts has a server's error replies, for any key. It is immutable once it is shared.
+type ErrorCounts struct {
+	// ByCommand has those to the commands that can release or renew a lock, such as EVAL.
+	ByCommand map[string]int64
+	// ByCode has those to any command, by their first word, such as NOPERM. The words are raw bytes.
+	ByCode map[string]int64
 }
 
 // Flushes counts the calls of FLUSHALL and FLUSHDB.

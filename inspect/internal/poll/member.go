@@ -100,6 +100,7 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	st.ReusesArguments = judge.ReusesScriptArguments(f)
 	st.Eviction = f.Eviction
 	st.EvictedAt = f.EvictedAt
+	st.Errors = f.Errors
 	st.Replicas = f.Replicas
 	st.ReplicaLag = f.Lag
 	st.Primary = f.Master

@@ -51,6 +51,7 @@ type probe struct {
 	sizes        map[string]replySize
 	facts        evidence.Facts
 	scripts      scripts
+	errors       errorLog
 	rtt          time.Duration // see shortestRTT
 	connectedAt  time.Time     // see lastConnect
 	repliedAt    time.Time     // see [store.Description]
@@ -283,6 +284,9 @@ func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.repliedAt = received
+	if commandFailed {
+		p.errors.countOwn(b.cmds)
+	}
 	return sent, received, nil
 }
 

@@ -138,14 +138,18 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	}
 
 	clearInfo(&f)
+	var info string
 	ask("INFO", func(reply any) {
-		text, _ := reply.(string)
-		readInfo(&f, text)
+		info, _ = reply.(string)
+		readInfo(&f, info)
 	}, "info")
 	f.Flushes.Known = false
 	if p.allowed("INFO") { // a proxy may reject only this section
 		stats := b.ask(ctx, "info", "commandstats")
-		answers = append(answers, func() { f.Flushes = readFlushes(stats.Val()) })
+		answers = append(answers, func() {
+			f.Flushes = readFlushes(stats.Val())
+			f.Errors = p.errorsOfOthers(f.RunID, info, stats)
+		})
 	}
 
 	if settings {

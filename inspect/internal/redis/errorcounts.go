@@ -1,0 +1,130 @@
+package redis
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/evidence"
+	"dlock/lockcore/node"
+)
+
+// MONITOR does not show a command that the server rejects, so only INFO has a sign of a release that was denied.
+// It counts errors by command and by code, and does not link the two.
+
+// maxErrorCodes is the server's own limit.
+const maxErrorCodes = 128
+
+// unlockingCommands can release or renew a lock.
+var unlockingCommands = []string{
+	"EVAL", "EVALSHA", "FCALL", "EXEC", "DEL", "UNLINK", "GETDEL", "DELEX", "DELIFEQ", "EXPIRE", "PEXPIRE",
+}
+
+// tally counts errors by one property. A nil one is empty.
+type tally map[string]int64
+
+func (t *tally) add(name string, n int64) {
+	_, isListed := (*t)[name]
+	if n <= 0 || !isListed && len(*t) >= maxErrorCodes {
+		return
+	}
+	if *t == nil {
+		*t = make(tally)
+	}
+	(*t)[name] += n
+}
+
+// beyond returns the counts that exceed those of the others together, by how much they do.
+func (t tally) beyond(others ...tally) (rest tally) {
+	for name, n := range t {
+		for _, other := range others {
+			n = max(0, n-other[name])
+		}
+		rest.add(name, n)
+	}
+	return rest
+}
+
+// errorTotals is [evidence.ErrorCounts] since a server's start, or of one client.
+type errorTotals struct{ byCommand, byCode tally }
+
+// readErrorTotals parses the replies to INFO and INFO commandstats. It reports false if either lacks its counts.
+func readErrorTotals(info, commandStats string) (totals errorTotals, known bool) {
+	for name, value := range node.InfoFields(info) {
+		code, isCount := strings.CutPrefix(name, "errorstat_")
+		if isCount {
+			totals.byCode.add(code, countIn(value, "count").Value)
+		}
+	}
+	for name, value := range node.InfoFields(commandStats) {
+		command := strings.ToUpper(strings.TrimPrefix(name, "cmdstat_"))
+		if slices.Contains(unlockingCommands, command) {
+			totals.byCommand.add(command, countIn(value, "rejected_calls").Value+countIn(value, "failed_calls").Value)
+		}
+	}
+	return totals, strings.Contains(info, "# Errorstats") && strings.Contains(commandStats, "cmdstat_")
+}
+
+// errorLog separates the errors of a server's other clients from those of a probe.
+type errorLog struct {
+	// runID and first are of the reading from which the errors count. own has the probe's since then.
+	runID      string
+	first, own errorTotals
+}
+
+// countOwn takes the replies of one round trip.
+func (e *errorLog) countOwn(cmds []redis.Cmder) {
+	for _, cmd := range cmds {
+		reply, isReply := errors.AsType[redis.Error](cmd.Err())
+		if !isReply || nilReply(reply) {
+			continue
+		}
+		code, _, _ := strings.Cut(reply.Error(), " ")
+		e.own.byCode.add(code, 1)
+		e.own.byCommand.add(strings.ToUpper(cmd.Name()), 1)
+	}
+}
+
+// update takes a reading of a server's totals, and returns [evidence.Facts.Errors].
+func (e *errorLog) update(runID string, now errorTotals) *evidence.ErrorCounts {
+	wasReset := len(e.first.byCode.beyond(now.byCode)) > 0
+	if runID != e.runID || wasReset {
+		if e.runID != "" { // the first round trip asks for the settings after INFO, so those errors are not in it yet
+			e.own = errorTotals{}
+		}
+		e.runID = runID
+		e.first = now
+		return nil
+	}
+	byCommand := now.byCommand.beyond(e.first.byCommand, e.own.byCommand)
+	byCode := now.byCode.beyond(e.first.byCode, e.own.byCode)
+	// A server rejects the newer commands in the setup of each connection, and the probe does not see those replies.
+	if byCode.sum()-byCode["ERR"] >= byCommand.sum() {
+		delete(byCode, "ERR")
+	}
+	if len(byCommand) == 0 {
+		return nil
+	}
+	return &evidence.ErrorCounts{ByCommand: byCommand, ByCode: byCode}
+}
+
+func (t tally) sum() (all int64) {
+	for _, n := range t {
+		all += n
+	}
+	return all
+}
+
+// errorsOfOthers is [errorLog.update] for the replies to INFO and INFO commandstats.
+func (p *probe) errorsOfOthers(runID, info string, commandStats *redis.Cmd) *evidence.ErrorCounts {
+	stats, _ := commandStats.Val().(string)
+	totals, known := readErrorTotals(info, stats)
+	if !known || runID == "" {
+		return nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.errors.update(runID, totals)
+}
