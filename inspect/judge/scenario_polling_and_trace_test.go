@@ -31,7 +31,9 @@ type server struct {
 	sampled          time.Time
 	// waiter, if not nil, is a client that acts at each tick.
 	waiter func()
-	last   Lock
+	// afterTick, if not nil, is called once a tick was sampled and polled.
+	afterTick func()
+	last      Lock
 	// overrun says that polling has raised that alarm, and not withdrawn it.
 	overrun bool
 }
@@ -133,6 +135,9 @@ func (s *server) wait(d time.Duration) {
 		}
 		s.sample()
 		s.poll()
+		if s.afterTick != nil {
+			s.afterTick()
+		}
 	}
 }
 
@@ -252,19 +257,62 @@ func (s *server) terms(n int, d time.Duration) {
 	}
 }
 
+// cronRun has three hosts start one job, a gap apart. Each that acquires the lock sends DEL after its work.
+func (s *server) cronRun(value func() string, ttl, work, gap time.Duration) {
+	var holds [3]bool
+	ttl += tick / 2 // an expiry at a tick would fall between two samples
+	for elapsed := time.Duration(0); elapsed <= 2*gap+work+ttl; elapsed += tick {
+		for i := range holds {
+			start := time.Duration(i) * gap
+			if elapsed == start {
+				holds[i] = s.attempt(1+i, value(), ttl)
+			}
+			if elapsed == start+work && holds[i] {
+				s.del(1 + i)
+			}
+		}
+		s.wait(tick)
+	}
+}
+
+// throttles has three hosts keep setting a flag, which some hosts clear now and then.
+func (s *server) throttles(clearers ...int) {
+	for i := range 90 {
+		s.attempt(1+i%3, "1", 7*time.Second)
+		s.wait(time.Second)
+		if i%20 == 12 {
+			s.del(clearers[i/20%len(clearers)])
+		}
+		s.wait(time.Second)
+	}
+}
+
 func constant() string { return "1" }
 
-func TestPollingAndTracesGiveTheSameVerdict(t *testing.T) {
+// idiom is a healthy use of a lock, or a bug.
+type idiom struct {
+	run  func(*server)
+	want string
+	// traceOnly says that the evidence is in commands that leave no change for polling to see.
+	traceOnly bool
+	// isFoundHeld says that the lock has foundToken from the start.
+	isFoundHeld bool
+}
+
+const foundToken = "0b7c6f1b-e8aa-4c8e-9f0e-5d02c1f08a55"
+
+func (c idiom) begin(s *server) {
+	if c.isFoundHeld {
+		s.value = foundToken
+		s.accessed = s.now
+		s.expiry = s.now.Add(10 * time.Second)
+	}
+	s.wait(2 * tick)
+}
+
+func idiomsAndBugs() map[string]idiom {
 	const ttl = 10 * time.Second
-	foundToken := uuid.NewString()
-	for name, c := range map[string]struct {
-		run  func(*server)
-		want string
-		// traceOnly says that the evidence is in commands that leave no change for polling to see.
-		traceOnly bool
-		// isFoundHeld says that the lock has foundToken from the start.
-		isFoundHeld bool
-	}{
+	return map[string]idiom{
 		"jobs":                      {run: func(s *server) { s.jobs(12, "", ttl) }},
 		"jobs with a constant":      {run: func(s *server) { s.jobs(12, "1", ttl) }},
 		"once per period, UUID":     {run: func(s *server) { s.periods(6, uuid.NewString) }},
@@ -373,15 +421,30 @@ func TestPollingAndTracesGiveTheSameVerdict(t *testing.T) {
 			s.attempt(1, uuid.NewString(), time.Hour)
 			s.wait(3 * time.Minute)
 		}},
-	} {
+		"three hosts overrun a constant": {want: "overrun", traceOnly: true, run: func(s *server) {
+			s.cronRun(constant, ttl, 25*time.Second, 12*time.Second)
+		}},
+		"three hosts overrun a constant many times over": {want: "overrun", traceOnly: true, run: func(s *server) {
+			s.cronRun(constant, time.Second, 8*time.Second, 2*time.Second)
+		}},
+		"three hosts overrun a token": {want: "overrun", run: func(s *server) {
+			s.cronRun(uuid.NewString, ttl, 25*time.Second, 12*time.Second)
+		}},
+		"three hosts finish in time": {run: func(s *server) {
+			for range 4 {
+				s.cronRun(constant, ttl, 5*time.Second, 3*time.Second)
+			}
+		}},
+		"a throttle that an admin clears": {run: func(s *server) { s.throttles(9) }},
+		"a throttle that its hosts clear": {run: func(s *server) { s.throttles(1, 2, 3) }},
+	}
+}
+
+func TestPollingAndTracesGiveTheSameVerdict(t *testing.T) {
+	for name, c := range idiomsAndBugs() {
 		for source, uses := range map[string][2]bool{"polling": {true, false}, "a capture": {false, true}, "both": {true, true}} {
 			s, want := newIdleServer(t, uses[0], uses[1]), c.want
-			if c.isFoundHeld {
-				s.value = foundToken
-				s.accessed = s.now
-				s.expiry = s.now.Add(ttl)
-			}
-			s.wait(2 * tick)
+			c.begin(s)
 			if c.traceOnly && s.replay == nil {
 				want = ""
 			}

@@ -82,6 +82,7 @@ func (l *lock) countRefusal(h *hold, o *op) {
 	sentStoredValue := h != nil && h.token.hash == t.hash
 	if sentStoredValue && (t.class >= short || h.client.is(o.client)) {
 		l.retriesOwn = true
+		h.ownAttempts++
 		if l.unique(t) || h.client.is(o.client) {
 			return
 		}

@@ -30,6 +30,14 @@ func (c Command) Renews() bool {
 	return strings.Contains(c.Name, "EXPIRE") && !strings.HasSuffix(c.Name, "EXPIRETIME")
 }
 
+// IsEmptyCall reports whether the command calls a script with the key, and that script ran no command. That is how
+// MONITOR shows the call of a script that the server does not have. Other calls are counted by their commands.
+func (c Command) IsEmptyCall() bool { return callsScript(strings.ToLower(c.Name)) }
+
+func callsScript(name string) bool {
+	return strings.HasPrefix(name, "eval") || strings.HasPrefix(name, "fcall")
+}
+
 // commandCounter counts for one key.
 type commandCounter struct {
 	db  int
@@ -42,7 +50,9 @@ type commandCounter struct {
 	caller string
 	// byOperator says that this script is dlock's forced release of the key, or its undo.
 	byOperator bool
-	reads      ownReads
+	// emptyCall is the last command if it is counted as a call that ran nothing, and otherwise zero.
+	emptyCall Command
+	reads     ownReads
 }
 
 type commandEntry struct {
@@ -92,6 +102,10 @@ func (r *Replay) Commands(isDlock func(addr string) evidence.Maybe[bool]) (all [
 
 func (c *commandCounter) add(l line) {
 	scripted := l.source == "lua"
+	if scripted {
+		c.uncountCall()
+	}
+	c.emptyCall = Command{}
 	if !scripted {
 		c.caller = l.source
 		c.byOperator = strings.Contains(l.rest, c.quoted) && isOperatorCall(l)
@@ -109,6 +123,18 @@ func (c *commandCounter) add(l line) {
 	}
 	if c.counts[command] > 0 || len(c.counts) < maxCached {
 		c.counts[command]++
+	}
+	if callsScript(l.name) {
+		c.emptyCall = command
+	}
+}
+
+// uncountCall takes a command that the last call has run.
+func (c *commandCounter) uncountCall() {
+	if c.counts[c.emptyCall] > 1 {
+		c.counts[c.emptyCall]--
+	} else {
+		delete(c.counts, c.emptyCall)
 	}
 }
 
@@ -144,6 +170,9 @@ func (c *commandCounter) mostRepeatedEntries() map[Command]commandEntry {
 
 func (c *commandCounter) isAboutKey(l line) bool {
 	args, _ := l.args()
+	if callsScript(l.name) {
+		return slices.Contains(keysOfCall(args), c.key)
+	}
 	step := keyStep(l.name)
 	switch l.name {
 	case "exists", "mget", "watch", "touch", "blpop", "brpop":

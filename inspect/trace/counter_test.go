@@ -65,3 +65,15 @@ func TestDlocksQuestionsAboutARecordAreLeftOut(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestACallThatRunsNothingIsCounted(t *testing.T) {
+	r := New(Config{})
+	r.CountCommands(0, "lock:k")
+	sample(t, r, 1, "0 1 EVALSHA s 1 k $A; 10 1 EVALSHA s 2 other k $A; 20 1 EVALSHA r 1 k $A | get k; 30 2 FCALL f 1 k;"+
+		"40 3 EVALSHA r 1 k | get other; 50 3 EVALSHA s 1 other k; 60 3 EVALSHA s 9; 70 3 EVALSHA s -1 k; 80 3 EVAL")
+	const want = "[{{10.0.0.1 EVALSHA false} 2 } {{10.0.0.1 GET true} 1 } {{10.0.0.2 FCALL false} 1 }]"
+	got := r.Commands(nil)
+	if fmt.Sprint(got) != want || !got[0].IsEmptyCall() || got[1].IsEmptyCall() {
+		t.Error(got)
+	}
+}

@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -38,7 +39,7 @@ func (l *lock) assumeSender(o *op) (sound bool) {
 }
 
 // formerHold returns the sender's own hold if that has ended, and the present one is not the sender's.
-func (l *lock) formerHold(o *op, current *hold) *hold {
+func (l *lock) formerHold(o *op, current *hold) (found *hold) {
 	mayBeHolder := current != nil && (current.client.addr == "" || current.client == o.client)
 	if !l.known() || o.client.addr == "" || mayBeHolder {
 		return nil
@@ -47,13 +48,17 @@ func (l *lock) formerHold(o *op, current *hold) *hold {
 	hostSuffices := current == nil || current.client.host != o.client.host
 	for _, h := range slices.Backward(l.holds) {
 		sameHost := hostSuffices && h.client.host == o.client.host && h.retried == noRetry
-		own := sameHost || h.client.is(o.client) && h.retried < byItsConnection
+		sameConnection := h.client.is(o.client) && h.retried < byItsConnection
 		unreleased := h.releasedAt == 0 || h.state == Deleted
-		if own && h.mayAct(o.at) && unreleased {
+		switch {
+		case !h.mayAct(o.at) || !unreleased:
+		case sameConnection && h.releasedAt == 0: // a later hold of its host may be another worker's
 			return h
+		case sameConnection || sameHost:
+			found = cmp.Or(found, h)
 		}
 	}
-	return nil
+	return found
 }
 
 // meetsSuccessor reports whether a script's comparison has passed only because the next holder stores
@@ -109,6 +114,7 @@ func (l *lock) delete(o *op) {
 	current := l.current()
 	l.checkRead(current, o)
 
+	isFirst := l.group.addDeleter(o.client)
 	former := l.formerHold(o, current)
 	var confidence Confidence
 	var first *hold // see ending.first
@@ -123,7 +129,7 @@ func (l *lock) delete(o *op) {
 		confidence = l.giveUpFormer(former, current, o, confidence)
 	} else {
 		if l.isUnpaired(current, o) {
-			l.countUnpaired(current, o)
+			l.countUnpaired(current, o, isFirst)
 		}
 		first = l.giveUpPresumed(current, o)
 	}
@@ -326,8 +332,8 @@ func (l *lock) isUnpaired(current *hold, o *op) bool {
 }
 
 // countUnpaired takes a DEL that shows a flag. One of a free key may be the late release of a hold that
-// fell into a gap.
-func (l *lock) countUnpaired(current *hold, o *op) {
+// fell into a gap. isFirst is for [holds.FirstDelete].
+func (l *lock) countUnpaired(current *hold, o *op, isFirst bool) {
 	p := &l.table.period
 	afterGap := p.began != p.first && o.at-p.began < 3*l.ttl
 	switch {
@@ -339,6 +345,10 @@ func (l *lock) countUnpaired(current *hold, o *op) {
 		l.noteSign(holds.FreeDelete)
 	}
 	l.unpairedDeletes++
+	if isFirst {
+		l.noteSign(holds.FirstDelete)
+		l.firstDeletes++
+	}
 }
 
 // deletesUnseenHold reports whether a DEL comes right after its connection's only attempt, which a hold

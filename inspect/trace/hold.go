@@ -60,6 +60,8 @@ type hold struct {
 	deadlocked, renewedOther bool
 	connection               holds.Connection
 	refusals                 holds.Attempts // set when it ends; see lock.refusals
+	// ownAttempts counts the attempts with its own token that it has refused.
+	ownAttempts int
 	// overwritten and takenOver are those of [holds.Hold].
 	overwritten, takenOver bool
 	// storedBy has written the token with GETSET, which does not show that it holds the lock.

@@ -48,3 +48,12 @@ func withoutCount(name string, args []string) (pairs, options []string) {
 	end := 1 + min(2*max(0, count), int64(len(args)-1))
 	return args[1:end], args[end:]
 }
+
+// keysOfCall returns the keys among the arguments of EVAL or a command like it.
+func keysOfCall(args []string) []string {
+	if len(args) < 2 {
+		return nil
+	}
+	count, _ := parseNumber(args[1])
+	return args[2 : 2+min(max(0, count), int64(len(args)-2))]
+}

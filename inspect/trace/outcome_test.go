@@ -295,3 +295,19 @@ func TestADeleteForALaterHoldIsNoLateRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkersOnOneHostThatKeepOverrunningMakeNoFlag(t *testing.T) {
+	rows := "0 9 DEL k;"
+	for run := 100; run < 40_000; run += 6000 {
+		for worker := range 3 {
+			rows += fmt.Sprintf("%d 1:%d SET k 1 NX PX 800;", run+1000*worker, worker)
+		}
+		for worker := range 3 {
+			rows += fmt.Sprintf("%d 1:%d DEL k;", run+1000*worker+2100, worker)
+		}
+		got := found(replayed(t, rows))
+		if !strings.HasPrefix(got, "overrun") {
+			t.Errorf("after the run at %d ms: %q", run, got)
+		}
+	}
+}

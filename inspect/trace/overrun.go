@@ -118,6 +118,7 @@ func (l *lock) reportOverrun(h *hold, o *op, a action, confidence Confidence) {
 	f.Fix = l.overrunFix(in, l.reliesOnRenewals(h))
 	f.pauseFix = l.overrunFix(in, true)
 	f.mayBePause = !l.library.Enqueued && h.cycleAtExpiry() == nil && !in.wasCutShort()
+	f.mayBeCut = f.mayBePause && !h.startSeen && !h.isCut()
 	f.RenewalsStopped = f.mayBePause && l.reliesOnRenewals(h)
 	if l.library.Enqueued {
 		f.describeJobOverrun(in)
@@ -190,7 +191,7 @@ func (l *lock) checkMargin(h *hold, o *op) {
 		if h.wasCutShort(o.at) {
 			f.Summary = fmt.Sprintf("%s used %.0f%% of a TTL that it had shortened. Slightly slower work would lose the lock.",
 				o.client.capitalName(), percent)
-			f.Fix = h.cutFix()
+			f.Fix = cutFix(h.shortening(), true)
 		}
 	}
 }

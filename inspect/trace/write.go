@@ -170,7 +170,7 @@ func (l *lock) setExpiry(h *hold, o *op) {
 	}
 	// Symfony acquires for 300 s and then shortens that, which is no renewal.
 	h.noteSecondTTL(o)
-	h.noteCut(o)
+	l.checkCut(h, o)
 	h.releasedAt = 0
 	if o.until > h.until+prompt {
 		if !h.extended && (h.until != 0 || o.isCheckedRenewal()) {
@@ -238,6 +238,7 @@ func (l *lock) finish(h *hold, o *op) {
 
 	if h.state == Expired && !h.doubtful {
 		l.expiries = max(0, l.expiries-1)
+		l.lateReleases++
 	}
 	if h.evidence == acquired && h.client.is(o.client) {
 		h.connection = holds.ReleasedOnSame

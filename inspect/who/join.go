@@ -157,6 +157,7 @@ func (in *incident) name(holds []trace.Hold) {
 		in.hold.Addr = traced.Addr
 		in.hold.Start = traced.Start
 		in.hold.StartSeen = traced.StartSeen
+		in.hold.Cut = traced.Cut
 	}
 	if in.next.Start.IsZero() {
 		return
@@ -225,10 +226,10 @@ func (in *incident) describeExpiry(f *trace.Finding) {
 		f.Summary = trace.JobExpirySummary
 		f.Fix = trace.ExpiryFixFor(trace.Hold{Enqueued: true}, dialect.Settings{})
 	} else {
-		expired := trace.Hold{Enqueued: in.hold.Enqueued, Renewed: in.hold.Renewed || in.renews}
+		expired := trace.Hold{Enqueued: in.hold.Enqueued, Renewed: in.hold.Renewed || in.renews, Cut: in.hold.Cut}
 		f.Summary = trace.ExpirySummary(in.hold.Addr, in.next.Addr)
 		f.Fix = trace.ExpiryFixFor(expired, in.settings)
-		f.RenewalsStopped = expired.Renewed && !expired.Enqueued
+		f.RenewalsStopped = expired.Renewed && !expired.Enqueued && expired.Cut.From == 0
 	}
 	*f = f.ExplainedBy(in.hold.Failover)
 	if usual := in.reason.Comparison; usual != "" {

@@ -56,6 +56,7 @@ func newLock(t trace.Lock, offset time.Duration, describe func(addr string, seen
 			Attempts:    w.Attempts,
 			Connections: 1,
 			Last:        last,
+			IsHolder:    w.IsHolder,
 			first:       w.First.Add(-offset),
 			retrying:    !w.Overdue,
 		})

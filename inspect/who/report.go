@@ -112,6 +112,8 @@ type Waiter struct {
 	Connections int
 	// Last is the latest attempt, by this process's clock.
 	Last time.Time
+	// IsHolder is [trace.Waiter.IsHolder].
+	IsHolder bool
 
 	first    time.Time // the first attempt, by the same clock
 	retrying bool      // it has not missed its usual retries

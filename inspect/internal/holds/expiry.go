@@ -68,29 +68,6 @@ func (g *Group) MayAlwaysOverrun(h Hold) bool {
 	return h.Ending == Expired && !h.Renewed && neverGivenUp
 }
 
-// IsFlag reports whether keys with a constant value are set and cleared without regard to a holder.
-func (g *Group) IsFlag() bool {
-	if g == nil {
-		return false
-	}
-	// One DEL of a free key may be the late release of a hold that was not seen.
-	const releasesPerFreeDelete = 20
-	own := max(0, g.Released+g.Late-g.UnpairedDeletes)
-	manyFreeDeletes := releasesPerFreeDelete*g.FreeDeletes > own
-	return manyFreeDeletes || SignsOfAFlag(g.UnpairedDeletes, g.Expired-g.Late, own, g.Awaited)
-}
-
-// SignsOfAFlag reports whether unpaired DEL commands and expiries outweigh the releases by holders. If
-// clients retry for the keys, most holds must expire: otherwise a lock would look more like a flag the
-// more often it overruns.
-func SignsOfAFlag(deletes, expiries, releases int64, awaited bool) bool {
-	const releasesPerSign = 4
-	if awaited {
-		return releasesPerSign*deletes+expiries > releases
-	}
-	return releasesPerSign*(deletes+expiries) > releases
-}
-
 // UsualLockTTL is the TTL of a key's group if its keys are acquired and released as locks are, or zero.
 func (l *Log) UsualLockTTL(key string) time.Duration { return usualLockTTL(l.Group(key)) }
 

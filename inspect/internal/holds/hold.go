@@ -50,6 +50,8 @@ type Hold struct {
 	TTL        time.Duration
 	Expiry     time.Time
 	New, NoTTL bool
+	// Cut is zero unless a trace saw its client replace the TTL by a shorter one.
+	Cut Cut
 	// Constant says that other holders may store the same value, and Renewed that its holder has extended the TTL.
 	Constant, Renewed bool
 	// Enqueued says that its library acquires when it queues a job, and Lingers that it may keep the
@@ -60,6 +62,12 @@ type Hold struct {
 	Connection Connection
 	// Refused has the attempts of other clients that failed during the hold.
 	Refused Attempts
+}
+
+// Cut is a change to a shorter TTL. AtLeast says that From is only what was left of the longer one when it was read.
+type Cut struct {
+	From, To time.Duration
+	AtLeast  bool
 }
 
 // Connection is what became of the connection on which a lock was acquired.

@@ -70,6 +70,9 @@ func (p printer) waiters(l who.Lock) {
 		if w.Connections > 1 {
 			what = "at least " + what + safef(" on %d successive connections", w.Connections)
 		}
+		if w.IsHolder {
+			what += " with the stored token, so the holder itself keeps trying"
+		}
 		if ago := p.At.Sub(w.Last); ago > 2*time.Second {
 			what += ", last seen " + text.Latency(ago) + " ago"
 		}
