@@ -68,7 +68,7 @@ func (c explainedLock) overlapSteps() []Step {
 // losesHolds reports whether the lock is a suspect for a hold that has expired or was taken over, and not for its
 // present one.
 func (c Case) losesHolds() bool {
-	return c.hadUnreleasedHold() && c.Conclusion == inspect.SeemsSuspect && c.changesHands()
+	return c.hadUnreleasedHold() && c.Conclusion == inspect.SeemsSuspect && (c.changesHands() || c.blockedEarlier)
 }
 
 func (c Case) hadUnreleasedHold() bool { return c.ExpiredWanted || c.TakenOver }

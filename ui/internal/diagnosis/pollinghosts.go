@@ -39,7 +39,7 @@ func isIncrement(c trace.CommandCount) bool { return c.Name == "INCR" || c.Name 
 
 // mayChangeHolder is true of any command that is not known to leave a lock with its holder.
 func mayChangeHolder(c trace.CommandCount) bool {
-	return !isRead(c) && !isRewrite(c) && !c.Renews() && !c.OnlyInspects() && c.Name != "WATCH"
+	return !isRead(c) && !isRewrite(c) && !c.Renews() && !c.OnlyInspects() && c.Name != "WATCH" && !c.IsEmptyCall()
 }
 
 // pollingHosts lists those that check the key more often than their own holds explain.

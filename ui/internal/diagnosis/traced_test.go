@@ -23,6 +23,10 @@ func TestTheAnswerHasTheCommandsOnTheKey(t *testing.T) {
 		"unused":      {sentence: "no client was seen to use it"},
 		"one renewal": {commands: commands{sent("a", "EXPIRE", 1)}, sentence: "Clients use it", traced: "a: 1 EXPIRE"},
 		"only reads":  {commands: commands{sent("a", "GET", 9)}, sentence: "Clients use it", traced: "a: 9 GET (script)"},
+		"unknown scripts": {
+			commands: commands{sent("a", "EVALSHA", 8), sent("b", "EVALSHA", 7)},
+			sentence: "2 hosts call a script with it", traced: "a: 8 EVALSHA (ran nothing); b: 7 EVALSHA (ran nothing)",
+		},
 		"two holders": {
 			commands: commands{sent("a", "PEXPIRE", 5), sent("a", "TTL", 1), sent("b", "PEXPIRE", 4)}, suspect: true,
 			sentence: "2 hosts keep renewing it", traced: "a: 5 PEXPIRE, 1 TTL; b: 4 PEXPIRE",

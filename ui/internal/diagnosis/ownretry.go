@@ -1,0 +1,61 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/who"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// A client that retries with the stored token waits for its own lock. It is running, and no other client blocks it.
+
+// retryingHolder returns that client. A leader may try to acquire the lock before each renewal, and is left out.
+func (c explainedLock) retryingHolder() (holder who.Waiter, found bool) {
+	waiters := c.Run.Samples[c.Lock.ID.Key].Waiters
+	i := slices.IndexFunc(waiters, func(w who.Waiter) bool { return w.IsHolder })
+	if i < 0 || c.Lock.State != inspect.Held || c.Holder.Renews() {
+		return holder, false
+	}
+	return waiters[i], true
+}
+
+// holderRetries reports whether such a client is what the answer is about.
+func (c explainedLock) holderRetries() bool {
+	_, found := c.retryingHolder()
+	isSuspect := c.Class() == Suspect && !c.mayOverlap()
+	return found && c.Lock.Sure() && (c.isStuck() || isSuspect)
+}
+
+func (c explainedLock) holderRetriesSentence() text.Safe {
+	verdict := c.key + " is held" + onlyIf(c.isStuck(), " for too long") +
+		", and its holder itself keeps trying to acquire it with the stored token."
+	others := c.waiters() - 1
+	return verdict + onlyIf(others > 0, " It blocks "+words.Plural(others, "other client", "other clients")+".")
+}
+
+// withoutRetryingHolder removes the host of such a client from those that wait, unless it has other waiters.
+func (c explainedLock) withoutRetryingHolder(hosts []string) (others []string, removed bool) {
+	holder, found := c.retryingHolder()
+	isNeighbour := func(w who.Waiter) bool { return w.Host() == holder.Host() && (!w.IsHolder || w.Count > 1) }
+	if !found || slices.ContainsFunc(c.Run.Samples[c.Lock.ID.Key].Waiters, isNeighbour) {
+		return hosts, false
+	}
+	return slices.DeleteFunc(hosts, func(host string) bool { return host == holder.Host() }), true
+}
+
+// afterOwnRetries offers no release, since the holder is running and may be at work in another thread.
+func (c explainedLock) afterOwnRetries() Step {
+	const causes = "It may not know that it has the lock, as after a restart, a lost reply or too few votes. " +
+		"Or it acquires the lock twice, or its threads share one token."
+	check := "Search the log of " + c.holderName() + " for failed attempts, and stop it if it does no work"
+	return Step{
+		Kind:       StepCheck,
+		Advice:     words.Join(" ", c.proxyCaveat(), check+".", causes),
+		Lead:       "Then check again:",
+		Commands:   c.Why(c.Lock.ID.Key),
+		Short:      check,
+		Background: words.Join(" ", c.proxyCaveat(), causes),
+	}
+}
