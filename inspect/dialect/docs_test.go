@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite the generated columns of docs/reference/libraries.md")
+var update = flag.Bool("update", false, "rewrite the golden files, and the generated columns of docs/reference/libraries.md")
 
 // The first four columns of the tables of libraries come from the code. The last one is
 // written on the page, and must exist for every library.

@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"cmp"
 	"strings"
 
 	"dlock/lockcore/metrics/group"
@@ -17,12 +18,13 @@ func GroupOf(key string) string {
 // LabelOf returns what others may read of a key's group. Several groups may have one label, as the keys of different
 // roles do. Metrics leave out [DlockPrefix].
 func LabelOf(key string) string {
-	key = FoldName(key)
-	resource, hasPrefix := strings.CutPrefix(key, DlockPrefix)
-	if hasPrefix && resource != "" {
-		return DlockPrefix + group.Label(resource)
+	folded := FoldName(key)
+	resource := cmp.Or(strings.TrimPrefix(folded, DlockPrefix), folded)
+	label := group.Label(resource)
+	if group.PlainLength(key) < len(key) {
+		label = group.WithHash(label, strings.TrimPrefix(foldSpans(key, privateSpans), DlockPrefix))
 	}
-	return group.Label(key)
+	return strings.TrimSuffix(folded, resource) + label
 }
 
 // MaskedGroup begins each pattern that [MaskGroup] has replaced.

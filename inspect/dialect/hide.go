@@ -29,7 +29,7 @@ func HasGuessableDigest(e Entry) bool {
 		if !Filler(field.Value) && field.Value != "" && !IsGuessable(field.Value) {
 			return false
 		}
-		hasSecret = hasSecret || suggestsSecret(field.Name)
+		hasSecret = hasSecret || hasSecretWord(field.Name, secretHint|secretField)
 	}
 	return hasSecret
 }

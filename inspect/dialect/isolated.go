@@ -2,7 +2,6 @@ package dialect
 
 import (
 	"iter"
-	"slices"
 	"strings"
 )
 
@@ -16,16 +15,8 @@ func (l *Libraries) IsIsolated(key string) bool {
 	return l != nil && l.Isolated != nil && l.Isolated(key)
 }
 
-// These suggest data only where nothing else suggests a lock. The parts also occur in compounds, such as stripekey.
-var (
-	secretParts = []string{
-		"key", "token", "cred", "private", "signing", "signature", "crypt", "licen",
-		"bearer", "session", "passphrase", "passcode", "passw", "secret", "vault",
-	}
-	secretWords = vocabularyOf("pass pw psk sk pat salt pepper seed hmac cert certificate " +
-		"dsn api auth authorization jwt otp totp pin")
-	dataWords = vocabularyOf("sha commit rev revision fingerprint identity identifier guid uid cursor checkpoint")
-)
+// dataWords suggest data only where nothing else suggests a lock.
+var dataWords = vocabularyOf("sha commit rev revision fingerprint identity identifier guid uid cursor checkpoint")
 
 // MayNameJob reports whether a name suggests neither a secret nor other data, so that the key may be
 // read to see if it is isolated.
@@ -34,18 +25,13 @@ func (l *Libraries) MayNameJob(key string) bool {
 	if suggestsData || MatchesAny(l.Data, key) {
 		return false
 	}
-	return !mayNameSecret(key) && legible(key)
+	return !needsLockClue(key) && legible(key)
 }
 
-func mayNameSecret(key string) bool {
+// needsLockClue reports a name under which a random value is more likely a secret or a lockout than a job's token.
+func needsLockClue(key string) bool {
 	isWebhookSecret := strings.HasSuffix(strings.ToLower(key), "webhook") // unlike webhook_retry or send_webhooks
-	return hasSecretWord(key) || isWebhookSecret || cluesOfName(key).has(saysSecret|saysLockout)
-}
-
-func hasSecretWord(s string) bool {
-	lower := strings.ToLower(s)
-	contains := func(part string) bool { return strings.Contains(lower, part) }
-	return hasWordOf(s, secretWords) || slices.ContainsFunc(secretParts, contains)
+	return hasSecretWord(key, secretHint) || isWebhookSecret || cluesOfName(key).has(saysSecret|saysLockout)
 }
 
 func hasWordOf(key string, words vocabulary) bool {

@@ -38,6 +38,12 @@ func Masked(token string) (hash string, ok bool) {
 	return hash, ok && isHex(hash, maskDigits)
 }
 
+// IsHash reports whether a token stands for a value: it is [Masked], or the digest of a whole hash.
+func IsHash(token string) bool {
+	_, isMasked := Masked(token)
+	return isMasked || IsHashToken(token)
+}
+
 // MaskedCommand is [Release.Command] with the token masked. It is for display only.
 func (r Release) MaskedCommand(token string) string {
 	r.args = slices.Clone(r.args)

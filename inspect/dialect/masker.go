@@ -2,8 +2,10 @@ package dialect
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"dlock/lockcore/metrics/group"
@@ -19,10 +21,6 @@ type Masker struct {
 	// secrets are the random parts of masked keys, which a value may repeat.
 	secrets []string
 	quotes  []quote
-
-	// These are found when they are first needed, since most locks are plain and have no finding.
-	isSecretName, knowsName bool
-	quotesGroup             bool
 }
 
 // quote is a client's text, with what stands for it.
@@ -32,9 +30,7 @@ type quote struct{ raw, shown string }
 func NewMasker(store Store, key string) Masker {
 	m := Masker{store: store, key: key}
 	m.masked = m.Key(key)
-	if m.masked != key {
-		m.remember(strings.TrimPrefix(key, DlockPrefix), strings.TrimPrefix(m.masked, DlockPrefix))
-	}
+	m.remember(strings.TrimPrefix(key, DlockPrefix), strings.TrimPrefix(m.masked, DlockPrefix))
 	return m
 }
 
@@ -58,61 +54,41 @@ func (m *Masker) Key(key string) string {
 // Holder returns what others may read of a holder or a waiter. Its token is whole or a hash, and its name is whole or
 // "". Either may be "" if it is not known.
 func (m *Masker) Holder(token, name string) (sharedToken, sharedName string) {
-	sharedName = m.holderName(token, name)
+	sharedName = m.Client(name)
+	if m.store == Redis {
+		sharedName = SharedName(m.key, token, sharedName)
+	}
 	if sharedName != name {
 		m.remember(name, "a client")
 	}
 	sharedToken = m.token(token)
-	if sharedToken != token {
-		m.remember(token, sharedToken)
-	}
+	m.remember(token, sharedToken)
 	return sharedToken, sharedName
 }
 
 // Client returns a client's name, or another text that it has chosen, if others may read that, and else "".
 func (m *Masker) Client(name string) string {
-	if name == "" || m.repeatsSecret(name) || !IsPlainName(name) {
+	if name == "" || m.repeatsSecret(name) || !isPlainName(name) {
 		return ""
 	}
 	return name
 }
 
-func (m *Masker) holderName(token, name string) string {
-	name = m.Client(name)
-	if name == "" || isHash(token) || !m.storesSecrets() {
-		return name
-	}
-	return NameOfSecret(m.key, token, name)
-}
-
 func (m *Masker) token(token string) string {
 	switch {
-	case token == "" || isHash(token):
+	case token == "" || IsHash(token):
 		return token
 	case m.store != Redis: // the token is no value, but has the IDs of a session, a lease or a node
-		if withoutUser(token) != token && IsPlainName(token) {
+		if withoutUser(token) != token && isPlainName(token) {
 			return token
 		}
 		return MaskName(token)
-	case isPlainValue(token) && !m.repeatsSecret(token) && !m.storesSecrets():
+	case isPlainValue(token) && !m.repeatsSecret(token) && !HasPrivateValues(m.key):
 		return token
 	case IsGuessable(token):
 		return hidden(Mask(token))
 	}
 	return Mask(token)
-}
-
-func isHash(token string) bool {
-	_, isMasked := Masked(token)
-	return isMasked || IsHashToken(token)
-}
-
-func (m *Masker) storesSecrets() bool {
-	if !m.knowsName {
-		m.isSecretName = m.store == Redis && IsSecretName(m.key)
-		m.knowsName = true
-	}
-	return m.isSecretName
 }
 
 func (m *Masker) repeatsSecret(text string) bool {
@@ -121,7 +97,7 @@ func (m *Masker) repeatsSecret(text string) bool {
 
 func (m *Masker) remember(raw, shown string) {
 	const shortest = 4 // or the words of the sentence itself would be replaced
-	if len(raw) >= shortest && !slices.Contains(m.quotes, quote{raw, shown}) {
+	if raw != shown && len(raw) >= shortest && !slices.Contains(m.quotes, quote{raw, shown}) {
 		m.quotes = append(m.quotes, quote{raw, shown})
 	}
 }
@@ -139,18 +115,15 @@ func (m *Masker) Note(text string) string {
 // Sentence masks a text that may quote any client, such as a finding. What is not remembered goes by the rule for
 // names. Nothing shows where such a name ends, so the text ends with the first word that is not plain.
 func (m *Masker) Sentence(text string) string {
-	text = beforeEscape(m.replaceQuotes(text))
+	text = m.replaceQuotes(text)
 	if hasOnlyShortPlainWords(text) {
 		return text
 	}
-	words := strings.Split(text, " ")
+	words := strings.Split(quotedBytes().ReplaceAllString(text, "…"), " ")
 	for i, word := range words {
 		core := withoutPunctuation(word)
-		if isPlainWord(core) {
+		if isPlainWord(core) || slices.Contains(ownWords, core) {
 			words[i] = strings.Replace(word, core, m.maskRandomParts(core), 1)
-			continue
-		}
-		if slices.Contains(ownWords, core) {
 			continue
 		}
 		masked := MaskName(core)
@@ -162,33 +135,22 @@ func (m *Masker) Sentence(text string) string {
 	return strings.Join(words, " ")
 }
 
-// beforeEscape ends a sentence where [Quote] has made plain text of a byte that is none.
-func beforeEscape(text string) string {
-	for _, escape := range []string{`\x`, `\n`, `\r`, `\t`} {
-		before, _, isFound := strings.Cut(text, escape)
-		if isFound {
-			text = before + "…"
-		}
-	}
-	return text
-}
+var (
+	// quotedBytes matches the rest of a sentence from where [Quote] has made plain text of a byte that is none, and
+	// from b'text', whose first quote would pass for an apostrophe in a word by itself.
+	quotedBytes = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)(\\[xnrt]|\b[bru]'|\b'\w\S*').*`) })
+	// sqlComment takes all between the first and the last mark, since comments can be nested.
+	sqlComment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)/\*.*\*/|(/\*|--|#).*`) })
+)
 
 // hasOnlyShortPlainWords is a quick test, since each of very many locks may have the same findings.
 func hasOnlyShortPlainWords(text string) bool {
 	for range longWords(text) {
 		return false
 	}
-	for {
-		plain := group.PlainLength(text)
-		if plain == len(text) {
-			return true
-		}
-		rest := text[plain:]
-		if !strings.HasPrefix(rest, "; ") && !strings.HasPrefix(rest, "'s ") {
-			return false
-		}
-		text = rest[1:]
-	}
+	text = strings.ReplaceAll(text, "; ", " ")
+	text = strings.ReplaceAll(text, "'s ", " ")
+	return group.PlainLength(text) == len(text) && !strings.ContainsAny(text, `\'`)
 }
 
 // ownWords are the words of dlock's own findings and advice that are not plain.
@@ -236,8 +198,7 @@ func (m *Masker) replaceQuotes(text string) string {
 	if text == "" {
 		return ""
 	}
-	if m.masked != m.key && !m.quotesGroup {
-		m.quotesGroup = true
+	if m.masked != m.key {
 		m.remember(GroupOf(m.key), LabelOf(m.key))
 	}
 	slices.SortStableFunc(m.quotes, func(a, b quote) int { return cmp.Compare(len(b.raw), len(a.raw)) })
@@ -251,25 +212,21 @@ func (m *Masker) replaceQuotes(text string) string {
 
 // replaceWhole replaces a phrase wherever it is not part of a longer word.
 func replaceWhole(text, phrase, with string) string {
-	var out strings.Builder
-	for {
-		before, after, isFound := strings.Cut(text, phrase)
-		if !isFound {
-			return out.String() + text
-		}
-		out.WriteString(before)
-		continuesWord := before != "" && isAlnum(before[len(before)-1]) || after != "" && isAlnum(after[0])
-		if continuesWord {
-			out.WriteString(phrase)
-		} else {
-			out.WriteString(with)
-		}
-		text = after
+	before, after, isFound := strings.Cut(text, phrase)
+	if !isFound {
+		return text
 	}
+	continuesWord := before != "" && isAlnum(before[len(before)-1]) || after != "" && isAlnum(after[0])
+	if continuesWord {
+		return before + phrase + replaceWhole(after, phrase, with)
+	}
+	return before + with + replaceWhole(after, phrase, with)
 }
 
-// Excerpt returns the plain beginning of a text that no command looks up, such as a statement in SQL.
+// Excerpt returns the plain beginning of a text that no command looks up, such as a statement in SQL, without
+// its comments.
 func (m *Masker) Excerpt(text string) string {
+	text = sqlComment().ReplaceAllString(text, "…")
 	plain := group.PlainLength(text)
 	if plain == len(text) {
 		return m.Sentence(text)

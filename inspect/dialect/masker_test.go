@@ -23,7 +23,8 @@ func TestMaskNameKeepsThePlainBeginning(t *testing.T) {
 		if got := MaskName(key); got != want || MaskName(want) != want || !IsMaskedName(want) {
 			t.Errorf("%s is masked as %s, want %s", key, got, want)
 		}
-		if LabelOf(key) != LabelOf(want) || !GlobMatches(LabelOf(key), key) {
+		label, _, _ := strings.Cut(LabelOf(key), "#")
+		if label != LabelOf(want) || !GlobMatches(label, key) {
 			t.Errorf("%s has the label %s, and its mask %s", key, LabelOf(key), LabelOf(want))
 		}
 	}
@@ -106,22 +107,38 @@ func TestASentenceKeepsItsOwnWords(t *testing.T) {
 	const key = `lock:Import:{"note": "Plum orchard 7"}`
 	const same = "The holder's lease 694d7c3a1b2c3d4e is 50% over (± 2s); don't wait. Run it WHERE pid = 7 AND state = 'idle';"
 	for sentence, want := range map[string]string{
-		"Log in with zk://user:password@host, and retry.": "Log in with zk://user:password@host, and retry.",
-		"It has /locks/leader/694da2f5ac6d5407.":          "It has /locks/leader/694da2f5ac6d5407.",
-		"Only " + Quote("a\npw: Plum") + " may.":          `Only "a…`,
-		same:                                              same,
-		"2 wait for " + key + " until noon.":              "2 wait for " + MaskName(key) + " until noon.",
-		"Holds in " + GroupOf(key) + " are short.":        "Holds in lock:Import:{* are short.",
-		"It waits for lock:mail:jane@example.com.":        "It waits for " + MaskName("lock:mail:jane@example.com") + ".",
-		"It waits for lock:auth=Bearer Plum, for now.":    "It waits for " + MaskName("lock:auth=Bearer") + " …",
-		"The token " + randomToken + " has expired.":      "The token " + Mask(randomToken) + " has expired.",
+		"Log in with zk://user:password@host, and retry.":      "Log in with zk://user:password@host, and retry.",
+		"It has /locks/leader/694da2f5ac6d5407.":               "It has /locks/leader/694da2f5ac6d5407.",
+		"Only " + Quote("a\npw: Plum") + " may.":               `Only "a…`,
+		"It waits for lock:task:b'Plum tree', for now.":        "It waits for lock:task:…",
+		"It waits for lock:task:of'Plum', for now.":            "It waits for lock:task:of…",
+		"The holder's lock:mail:O'Brien is stuck; don't wait.": "The holder's lock:mail:O'Brien is stuck; don't wait.",
+		"It runs dump -pPlum#9 shop.":                          "It runs dump -p" + Mask("Plum#9") + " …",
+		same:                                                   same,
+		"2 wait for " + key + " until noon.":                   "2 wait for " + MaskName(key) + " until noon.",
+		"Holds in " + GroupOf(key) + " are short.":             "Holds in lock:Import:{* are short.",
+		"It waits for lock:mail:jane@example.com.":             "It waits for " + MaskName("lock:mail:jane@example.com") + ".",
+		"It waits for lock:auth=Bearer Plum, for now.":         "It waits for " + MaskName("lock:auth=Bearer") + " …",
+		"The token " + randomToken + " has expired.":           "The token " + Mask(randomToken) + " has expired.",
 	} {
 		m := NewMasker(Redis, key)
 		if got := m.Sentence(sentence); got != want {
 			t.Errorf("%s\nwant %s", got, want)
 		}
 	}
-	if got := new(Masker).Excerpt("SELECT * FROM users WHERE pin = 4821"); got != "SELECT * FROM users WHERE pin =…" {
-		t.Error(got)
+}
+
+func TestAnExcerptOfSQLHasNoValueAndNoComment(t *testing.T) {
+	for statement, want := range map[string]string{
+		"SELECT * FROM users WHERE pin = 4821":        "SELECT * FROM users WHERE pin =…",
+		"/* pw Plum */ LOCK TABLE users":              "… LOCK TABLE users",
+		"LOCK /* a /* b */ Plum */ TABLE users":       "LOCK … TABLE users",
+		"LOCK TABLE users /* Plum [rest of query hid": "LOCK TABLE users …",
+		"LOCK TABLE users--Plum":                      "LOCK TABLE users…",
+		"LOCK TABLE users # Plum":                     "LOCK TABLE users …",
+	} {
+		if got := new(Masker).Excerpt(statement); got != want {
+			t.Errorf("%s becomes %s, want %s", statement, got, want)
+		}
 	}
 }

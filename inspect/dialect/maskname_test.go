@@ -142,7 +142,7 @@ func TestWhichNamesAreThoseOfSecrets(t *testing.T) {
 		"lock:door:password": true, "lock:door:pin": true, "lock:stripe:api_key": true, "vault:lease:db": true,
 		"lock:orders:7": false, "lock:change_password:7": false, "lock:rotate_key": false, "lock:session:7": false,
 	} {
-		if IsSecretName(key) != want {
+		if HasPrivateValues(key) != want {
 			t.Errorf("%s is a secret's name: %t", key, !want)
 		}
 	}

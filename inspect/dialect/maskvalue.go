@@ -9,9 +9,9 @@ import (
 
 // This file decides which values and names of clients are plain text, so that others may read them.
 
-// IsPlainName reports whether others may read the name of a holder or a client. It is plain text, which may begin as
+// isPlainName reports whether others may read the name of a holder or a client. It is plain text, which may begin as
 // 4711@web-3 or celery@web-3 does, and has no random part other than a UUID or one of a host's name.
-func IsPlainName(name string) bool {
+func isPlainName(name string) bool {
 	name = withoutUser(name)
 	if group.PlainLength(name) < len(name) {
 		return false
@@ -38,11 +38,9 @@ func withoutUser(name string) string {
 	return name
 }
 
+// isPlainValue begins with the usual token, which is quick to tell.
 func isPlainValue(value string) bool {
-	if isUUID(value) {
-		return true // the usual token
-	}
-	return IsPlainName(unwrapped(value)) || Filler(value) || OnlyTime(value)
+	return isUUID(value) || isPlainName(unwrapped(value)) || Filler(value) || OnlyTime(value)
 }
 
 // isUnexplained reports whether one of [longWords] is random, and is no UUID, time or host.

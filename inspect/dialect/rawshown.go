@@ -24,23 +24,9 @@ func Excerpt(s string) string {
 	return s
 }
 
-// Confidential reports whether a field's value must stay out of logs and recordings.
-func Confidential(field string) bool {
-	field = strings.ToLower(field)
-	return slices.ContainsFunc([]string{"pass", "pwd", "secret", "token", "key", "credential", "cookie"},
-		func(word string) bool { return strings.Contains(field, word) })
-}
-
-func suggestsSecret(s string) bool { return Confidential(s) || hasSecretWord(s) }
-
-// NamedLikeSecret reports whether any value under this key may be a secret, unless the key is certainly a lock.
-func NamedLikeSecret(key string) bool {
-	return suggestsSecret(key) || cluesOfName(key).has(saysSecret)
-}
-
 // mayContainSecret reports a record with a confidential field, or a URL with a user.
 func mayContainSecret(s string) bool {
-	isSecretRecord := strings.ContainsAny(s, `"= `) && suggestsSecret(s)
+	isSecretRecord := strings.ContainsAny(s, `"= `) && hasSecretWord(s, secretHint|secretField)
 	isURLWithUser := strings.Contains(s, "://") && strings.Contains(s, "@")
 	return isSecretRecord || isURLWithUser
 }
@@ -73,7 +59,7 @@ func (r *Raw) Shown(e RawEntry) (name, value string) {
 		return name, ""
 	case r.Type == "zset":
 		return name, e.Value
-	case isOpaque, isDump, NamedLikeSecret(r.Key), suggestsSecret(e.Name), mayContainSecret(e.Value):
+	case isOpaque, isDump, NamedLikeSecret(r.Key), hasSecretWord(e.Name, secretHint|secretField), mayContainSecret(e.Value):
 		return name, Excerpt(Mask(e.Value))
 	case SaysLock(r.Key) || SaysLock(e.Name):
 		return name, Excerpt(e.Value)

@@ -164,7 +164,7 @@ func shownOf(glob, key, value string) string {
 	entry := Text(key, value)
 	d, _ := libraries.Recognise(entry)
 	// The rules for a secret's name must hold even if its key is classified as a lock.
-	mayBeLock := d.Confidence == Certain || guardsSomething(key) || namesSecret(key) || MatchesAny(libraries.Named, key)
+	mayBeLock := d.Confidence == Certain || guardsSomething(key) || hasSecretWord(key, alwaysSecret) || MatchesAny(libraries.Named, key)
 	if mayBeLock && libraries.Shows(entry, d) {
 		return value
 	}

@@ -26,8 +26,7 @@ var webProcess = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompil
 
 // isWorkerName reports whether a value is a pod's name, or a role with a number.
 func isWorkerName(value string) bool {
-	hasWordOfSecret := namesSecret(value) || hasWordOf(value, credentialWords)
-	if len(value) > maxCustomToken || hasWordOfSecret {
+	if len(value) > maxCustomToken || hasSecretWord(value, alwaysSecret|credential) {
 		return false
 	}
 	numbered := numberedName().FindStringSubmatch(value)

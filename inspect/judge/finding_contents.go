@@ -33,7 +33,7 @@ func (c *Case) contents() string {
 			shown = append(shown, name+" (score "+value+")")
 		case e.Type != "hash":
 			shown = append(shown, name)
-		case dialect.Confidential(i.Name):
+		case dialect.IsSecretField(i.Name):
 			shown = append(shown, name+" (not shown)")
 		default:
 			shown = append(shown, name+"="+value)

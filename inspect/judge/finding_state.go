@@ -48,7 +48,7 @@ func tornText(nodes []string) string {
 }
 
 func tokenLabel(l *Lock, n int) string {
-	name := quotableName(l.ID.Key, l.Owners[n].Token, l.Owners[n].Name)
+	name := dialect.SharedName(l.ID.Key, l.Owners[n].Token, l.Owners[n].Name)
 	switch {
 	case name != "" && n == 0:
 		return "a token from " + name

@@ -195,17 +195,17 @@ func (c *Case) expiryRuledOut(h holder) (ruledOut bool) {
 
 // holderLabel names a holder in a sentence: by its name, else by its token if that is unique or a name, else "".
 func (c *Case) holderLabel(h holder) string {
-	name := quotableName(c.id.Key, c.shownToken(h), c.ownerName(h))
+	name := dialect.SharedName(c.id.Key, c.shownToken(h), c.ownerName(h))
 	if name != "" {
 		return clip(name)
 	}
-	mayBeSecret := dialect.IsSecretName(c.id.Key) && !c.masksHolder(h)
+	mayBeSecret := dialect.HasPrivateValues(c.id.Key) && !c.masksHolder(h)
 	if mayBeSecret || h.tokenUnknown {
 		return ""
 	}
 	token := c.shownToken(h)
 	if c.track.lastRead.Repeats(h.token) {
-		return clip(quotableName(c.id.Key, token, dialect.Chosen(token)))
+		return clip(dialect.SharedName(c.id.Key, token, dialect.Chosen(token)))
 	}
 	return "token " + dialect.Excerpt(token)
 }

@@ -13,28 +13,30 @@ import (
 // WithoutGuessableHashes returns the snapshot with [dialect.HideHashes] applied to each key that has had a masked value
 // which is short enough to guess.
 func (s Snapshot) WithoutGuessableHashes() Snapshot {
-	s.Locks = replaced(s.Locks, func(l *Lock) (*Lock, bool) {
-		if !l.isGuessable {
-			return l, false
-		}
-		return l.withHiddenHashes(), true
-	})
+	s.Locks = replaced(s.Locks, (*Lock).withHiddenHashes)
 	s.Events = replaced(s.Events, withHiddenHashes)
 	return s
 }
 
-func (l *Lock) withHiddenHashes() *Lock {
-	out := l.withValues(dialect.HideHashes)
-	out.History = replaced(l.History, withHiddenHashes)
-	if l.Heard != nil {
-		hide := func(c HeardClient) (HeardClient, bool) {
-			c.Token = dialect.HideHashes(c.Token)
-			return c, true
-		}
-		out.Heard = new(*l.Heard)
-		out.Heard.Holders = replaced(l.Heard.Holders, hide)
-		out.Heard.Waiters = replaced(l.Heard.Waiters, hide)
+// HasGuessableValue reports whether the key has had a masked value that could be recovered from its hash.
+func (l *Lock) HasGuessableValue() bool { return l.isGuessable }
+
+func hideHashes(texts ...*string) { rewrite(dialect.HideHashes, texts...) }
+
+func (l *Lock) withHiddenHashes() (*Lock, bool) {
+	if !l.isGuessable {
+		return l, false
 	}
+	out := *l
+	out.Owners = edited(l.Owners, func(o *Owner) { hideHashes(&o.Token, &o.Name, &o.Host, &o.Thread) })
+	out.Copies = edited(l.Copies, func(c *Copy) {
+		hideHashes(&c.Token)
+		c.Tokens = edited(c.Tokens, func(token *string) { hideHashes(token) })
+	})
+	out.Findings = edited(l.Findings, func(f *Finding) { hideHashes(&f.Text, &f.Advice, &f.Undated) })
+	out.History = replaced(l.History, withHiddenHashes)
+	out.Heard = l.Heard.withClients(func(c *HeardClient) { hideHashes(&c.Token) })
+
 	// Once a trace has confirmed the lock its value is shown, and the traced holds must still match that.
 	isShown := func(o Owner) bool {
 		_, isMasked := dialect.Masked(o.Token)
@@ -42,62 +44,55 @@ func (l *Lock) withHiddenHashes() *Lock {
 	}
 	if l.Traced != nil && !slices.ContainsFunc(out.Owners, isShown) {
 		out.Traced = new(*l.Traced)
-		out.Traced.Holds = replaced(l.Traced.Holds, func(h TracedHold) (TracedHold, bool) {
+		out.Traced.Holds = edited(l.Traced.Holds, func(h *TracedHold) {
 			if h.TokenHash != "" {
 				h.TokenHash = trace.TokenHash(dialect.HideHashes(h.TokenHash))
 			}
-			return h, true
 		})
 	}
-	return out
+	return &out, true
 }
 
 func withHiddenHashes(e Event) (Event, bool) {
 	if !e.isGuessable {
 		return e, false
 	}
-	e.Token = dialect.HideHashes(e.Token)
-	e.Text = dialect.HideHashes(e.Text)
+	hideHashes(&e.Token, &e.Text)
 	if e.Reason != nil {
 		e.Reason = new(*e.Reason)
-		e.Reason.FromToken = dialect.HideHashes(e.Reason.FromToken)
-		e.Reason.Note = dialect.HideHashes(e.Reason.Note)
+		hideHashes(&e.Reason.FromToken, &e.Reason.Note)
 	}
 	return e, true
 }
 
-// quotableName is the holder's name for the text of a finding, which reports and /locks repeat.
-func quotableName(key, token, name string) string {
-	if dialect.IsSecretName(key) {
-		return dialect.NameOfSecret(key, token, name)
+// withClients returns a copy in which each holder and waiter is edited. h may be nil.
+func (h *Heard) withClients(edit func(*HeardClient)) *Heard {
+	if h == nil {
+		return nil
 	}
-	return name
-}
-
-// withValues returns a copy of the lock in which the holders' values are changed, also where findings quote them.
-func (l *Lock) withValues(change func(string) string) *Lock {
-	out := *l
-	out.Owners = replaced(l.Owners, func(o Owner) (Owner, bool) {
-		o.Token = change(o.Token)
-		o.Name = change(o.Name)
-		o.Host = change(o.Host)
-		o.Thread = change(o.Thread)
-		return o, true
-	})
-	out.Copies = replaced(l.Copies, func(c Copy) (Copy, bool) {
-		c.Token = change(c.Token)
-		c.Tokens = replaced(c.Tokens, func(token string) (string, bool) { return change(token), true })
-		return c, true
-	})
-	out.Findings = replaced(l.Findings, func(f Finding) (Finding, bool) { return f.withTexts(change), true })
+	out := *h
+	out.Holders = edited(h.Holders, edit)
+	out.Waiters = edited(h.Waiters, edit)
 	return &out
 }
 
-func (f Finding) withTexts(change func(string) string) Finding {
-	f.Text = change(f.Text)
-	f.Advice = change(f.Advice)
-	f.Undated = change(f.Undated)
-	return f
+// rewrite passes each text through a mask, and reports whether that has changed any.
+func rewrite(mask func(string) string, texts ...*string) (isChanged bool) {
+	for _, text := range texts {
+		masked := mask(*text)
+		isChanged = isChanged || masked != *text
+		*text = masked
+	}
+	return isChanged
+}
+
+// edited returns a copy of a short slice in which each element is edited.
+func edited[T any](all []T, edit func(*T)) []T {
+	all = slices.Clone(all)
+	for i := range all {
+		edit(&all[i])
+	}
+	return all
 }
 
 // replaced copies the slice only if an element changes, since snapshots share their slices and are large.

@@ -11,30 +11,26 @@ import (
 // This file passes each text of a client in a snapshot through a [dialect.Masker].
 
 // WithMaskedNames returns what others may read of the snapshot: plain text, and fingerprints of all other names and
-// values. It has no events, which would need that too. Statements stay, since the user has written them.
+// values. It has no events, which would need that too.
 func (s Snapshot) WithMaskedNames() Snapshot {
 	s.Events = nil
 	s.EventsApart = nil
-	s.Locks = replaced(s.Locks, func(l *Lock) (*Lock, bool) {
-		masked := l.withMaskedNames()
-		return masked, masked != l
-	})
-	s.Scan.Match = replaced(s.Scan.Match, maskedName)
-	s.Scan.Chosen = replaced(s.Scan.Chosen, maskedName)
+	s.Locks = replaced(s.Locks, (*Lock).withMaskedNames)
+	s.Scan.Match = edited(s.Scan.Match, maskGlob)
+	s.Scan.Chosen = edited(s.Scan.Chosen, maskGlob)
 	s.Groups = s.Groups.Masked()
-	s.Findings = replaced(s.Findings, func(f NodeFinding) (NodeFinding, bool) {
-		f.Finding = f.withTexts(new(dialect.Masker).Sentence)
-		return f, true
+	s.Findings = edited(s.Findings, func(f *NodeFinding) {
+		rewrite(new(dialect.Masker).Sentence, &f.Text, &f.Advice, &f.Undated)
 	})
-	s.Leaders = replaced(s.Leaders, func(l Leadership) (Leadership, bool) {
-		l.Lapsed = replaced(l.Lapsed, func(one LapsedLeader) (LapsedLeader, bool) {
-			one.Key = dialect.MaskName(one.Key)
-			return one, true
-		})
-		return l, true
+	s.Statements = edited(s.Statements, func(one *Statement) { maskGlob(&one.Glob) })
+	s.Leaders = edited(s.Leaders, func(l *Leadership) {
+		maskGlob(&l.Glob)
+		l.Lapsed = edited(l.Lapsed, func(one *LapsedLeader) { one.Key = dialect.MaskName(one.Key) })
 	})
 	return s
 }
+
+func maskGlob(glob *string) { *glob = dialect.MaskGlob(*glob) }
 
 // WithNamesOf returns the snapshot of a file with these keys in place of their masks, for a user who knows them.
 func (s Snapshot) WithNamesOf(keys []string) Snapshot {
@@ -54,136 +50,98 @@ func (s Snapshot) WithNamesOf(keys []string) Snapshot {
 	return s
 }
 
-func maskedName(name string) (string, bool) { return dialect.MaskName(name), true }
-
-// lockMask masks the parts of one lock. Each method reports whether it has changed its part.
+// lockMask masks the parts of a copy of one lock.
 type lockMask struct {
 	dialect.Masker
-	onRedis bool
-	// token is the first owner's, which most copies repeat, and maskedToken is its mask.
-	token, maskedToken string
-	isChanged          bool
+	isChanged bool
+}
+
+func (m *lockMask) apply(mask func(string) string, texts ...*string) {
+	m.isChanged = rewrite(mask, texts...) || m.isChanged
 }
 
 // withMaskedNames returns the lock itself if all of it is plain, as most are.
-func (l *Lock) withMaskedNames() *Lock {
-	m := &lockMask{Masker: dialect.NewMasker(l.Habits.Store, l.ID.Key), onRedis: l.OnRedis()}
-	resource := l.Resource
-	if m.Name() != l.ID.Key {
-		m.Key(resource) // which findings quote
-		resource = strings.TrimPrefix(m.Name(), strings.TrimSuffix(l.ID.Key, resource))
-	}
-	companions := replaced(l.Companions, m.companion)
-	owners := replaced(l.Owners, m.owner)
-	copies := replaced(l.Copies, m.copy)
-	waiters := replaced(l.WaiterList, m.waiter)
-	findings := replaced(l.Findings, m.finding) // last, since they quote the others
-	hasMore := l.Companion != nil || l.Told != nil || l.Heard != nil
-	if !m.isChanged && !hasMore && m.Name() == l.ID.Key {
-		return l
-	}
-
+func (l *Lock) withMaskedNames() (*Lock, bool) {
+	m := &lockMask{Masker: dialect.NewMasker(l.Habits.Store, l.ID.Key)}
 	out := *l
 	out.ID.Key = m.Name()
-	out.Resource = resource
-	out.Companions = companions
-	out.Owners = owners
-	out.Copies = copies
-	out.WaiterList = waiters
-	out.Findings = findings
-	out.History = nil
+	if m.Name() != l.ID.Key {
+		m.Key(l.Resource) // which findings quote
+		out.Resource = strings.TrimPrefix(m.Name(), strings.TrimSuffix(l.ID.Key, l.Resource))
+	}
+	out.Companions = edited(l.Companions, m.companion)
 	if l.Companion != nil {
-		own, _ := m.companion(*l.Companion)
-		out.Companion = &own
+		out.Companion = new(*l.Companion)
+		m.companion(out.Companion)
 	}
-	if l.Heard != nil {
-		out.Heard = new(*l.Heard)
-		out.Heard.Holders = replaced(l.Heard.Holders, m.client)
-		out.Heard.Waiters = replaced(l.Heard.Waiters, m.client)
+	if l.Stated != nil {
+		out.Stated = new(*l.Stated)
+		m.apply(dialect.MaskGlob, &out.Stated.Glob, &out.Stated.LeaderGlob)
 	}
+
+	out.Owners = edited(l.Owners, func(o *Owner) { m.owner(o, l.OnRedis()) })
+	value := func(token string) string {
+		if len(l.Owners) > 0 && token == l.Owners[0].Token { // as in most copies
+			return out.Owners[0].Token
+		}
+		token, _ = m.Holder(token, "")
+		return token
+	}
+	out.Copies = edited(l.Copies, func(c *Copy) {
+		m.apply(value, &c.Token)
+		c.Tokens = edited(c.Tokens, func(token *string) { m.apply(value, token) })
+		m.apply(m.Note, &c.Error)
+	})
+	out.WaiterList = edited(l.WaiterList, func(w *dialect.Waiter) { m.holder(&w.Token, &w.Owner) })
+	out.Heard = l.Heard.withClients(func(c *HeardClient) {
+		m.apply(value, &c.Token)
+		m.apply(m.Client, &c.User, &c.Name, &c.Library)
+	})
+
+	// Sentences come last, since they quote the other parts.
+	out.Findings = edited(l.Findings, func(f *Finding) { m.apply(m.Sentence, &f.Text, &f.Advice, &f.Undated) })
 	if l.Told != nil {
 		out.Told = new(*l.Told)
-		out.Told.Does = m.Sentence(l.Told.Does)
-		out.Told.Refusal = m.Sentence(l.Told.Refusal)
-		out.Told.Details = replaced(l.Told.Details, m.detail)
+		m.apply(m.Sentence, &out.Told.Does, &out.Told.Refusal)
+		out.Told.Details = edited(l.Told.Details, m.detail)
 	}
-	return &out
+	if !m.isChanged && m.Name() == l.ID.Key {
+		return l, false
+	}
+	out.History = nil
+	out.Traced = nil
+	return new(out), true
 }
 
-func (m *lockMask) note(isChanged bool) bool {
+func (m *lockMask) companion(c *evidence.Companion) { m.apply(m.Key, &c.Key, &c.Of) }
+
+// holder reports whether it has changed the token or the name.
+func (m *lockMask) holder(token, name *string) bool {
+	sharedToken, sharedName := m.Holder(*token, *name)
+	isChanged := sharedToken != *token || sharedName != *name
 	m.isChanged = m.isChanged || isChanged
+	*token = sharedToken
+	*name = sharedName
 	return isChanged
 }
 
-func (m *lockMask) companion(c evidence.Companion) (evidence.Companion, bool) {
-	out := c
-	out.Key = m.Key(c.Key)
-	out.Of = m.Key(c.Of)
-	return out, m.note(out != c)
-}
-
-func (m *lockMask) owner(o Owner) (Owner, bool) {
-	out := o
-	out.Token, out.Name = m.Holder(o.Token, o.Name)
-	if m.token == "" {
-		m.token = o.Token
-		m.maskedToken = out.Token
+func (m *lockMask) owner(o *Owner, onRedis bool) {
+	isHiddenValue := m.holder(&o.Token, &o.Name) && o.Name == ""
+	m.apply(m.Client, &o.Host, &o.Thread, &o.Mode)
+	if onRedis && isHiddenValue { // what was parsed from it may be part of a password
+		o.Host = ""
+		o.PID = 0
+		o.Thread = ""
 	}
-	out.Host = m.Client(o.Host)
-	out.Thread = m.Client(o.Thread)
-	out.Mode = m.Client(o.Mode)
-	isHiddenValue := out.Name == "" && (o.Name != "" || out.Token != o.Token)
-	if m.onRedis && isHiddenValue { // what was parsed from it may be part of a password
-		out.Host = ""
-		out.PID = 0
-		out.Thread = ""
-	}
-	isSameHolder := out.Token == o.Token && out.Name == o.Name
-	return out, m.note(!isSameHolder || out.Host != o.Host || out.Thread != o.Thread || out.Mode != o.Mode)
-}
-
-func (m *lockMask) value(token string) (string, bool) {
-	masked := m.maskedToken
-	if token != m.token {
-		masked, _ = m.Holder(token, "")
-	}
-	return masked, m.note(masked != token)
-}
-
-func (m *lockMask) copy(c Copy) (Copy, bool) {
-	token, isChanged := m.value(c.Token)
-	c.Token = token
-	c.Tokens = replaced(c.Tokens, m.value)
-	return c, isChanged || len(c.Tokens) > 0
-}
-
-func (m *lockMask) waiter(w dialect.Waiter) (dialect.Waiter, bool) {
-	out := w
-	out.Token, out.Owner = m.Holder(w.Token, w.Owner)
-	return out, m.note(out != w)
-}
-
-func (m *lockMask) client(c HeardClient) (HeardClient, bool) {
-	c.Token, _ = m.value(c.Token)
-	c.User = m.Client(c.User)
-	c.Name = m.Client(c.Name)
-	c.Library = m.Client(c.Library)
-	return c, true
-}
-
-func (m *lockMask) finding(f Finding) (Finding, bool) {
-	out := f.withTexts(m.Sentence)
-	return out, m.note(out != f)
 }
 
 // proseDetails are the labels of the details that dlock has worded. Any other may be all a client's, as SQL is.
 var proseDetails = []string{"session", evidence.FindingWaiting, "root", "holds", "scope", "client", "find", "queued", "permits", "possible"}
 
-func (m *lockMask) detail(d evidence.Detail) (evidence.Detail, bool) {
+func (m *lockMask) detail(d *evidence.Detail) {
 	if slices.Contains(proseDetails, d.Label) {
-		d.Text = m.Sentence(d.Text)
+		m.apply(m.Sentence, &d.Text)
 	} else {
-		d.Text = m.Excerpt(d.Text)
+		m.apply(m.Excerpt, &d.Text)
 	}
-	return d, true
 }

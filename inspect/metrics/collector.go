@@ -386,7 +386,7 @@ func truth(b bool) float64 {
 
 // resource is what stands for a key in its group's name.
 func resource(key string) string {
-	return strings.TrimPrefix(dialect.FoldName(key), lockcore.DefaultPrefix)
+	return strings.TrimPrefix(dialect.LabelOf(key), lockcore.DefaultPrefix)
 }
 
 // label makes bytes of a server a label: valid UTF-8, printable, and short.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 )
 
 // This file counts the locks of each statement, and statedseries.go exports the result.
@@ -164,13 +165,15 @@ func (v *statedVerdicts) decideMissing(one *statedTally, leaders inspect.Leaders
 	v.missing[one.Glob] = true
 }
 
-// StatedLastSeen returns, by the glob of each statement, when one of its locks was last held. That is zero if none was seen.
+// StatedLastSeen returns, by the glob of each statement and by its mask, when one of its locks was last held. That is
+// zero if none was seen.
 func (c *Collector) StatedLastSeen() map[string]time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	seen := make(map[string]time.Time)
 	for glob, one := range c.tally.stated {
 		seen[glob] = one.lastSeen
+		seen[dialect.MaskGlob(glob)] = one.lastSeen
 	}
 	return seen
 }

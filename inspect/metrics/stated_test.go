@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/metrics"
 )
 
@@ -145,7 +146,14 @@ func TestSimilarGlobsKeepTheirOwnSeries(t *testing.T) {
 	}
 	c := metrics.New(0)
 	c.Observe(statedSnapshot(all))
-	wantLines(t, c, long+`a"} 60`, long+`b"} 60`, `xfe`, `xff`)
+	wantLines(t, c, long+`a"} 60`, long+`b"} 60`, dialect.Mask("\xfe"), dialect.Mask("\xff"))
+}
+
+func TestTheLabelOfAGlobHasNoSecret(t *testing.T) {
+	all := inspect.Statements{{Glob: "lock:sync:postgres://etl:Plum@db/*", MaxHold: time.Minute}, {Glob: "lock:?", MaxHold: time.Minute}}
+	c := metrics.New(0)
+	c.Observe(statedSnapshot(all))
+	wantLines(t, c, `{glob="lock:sync:postgres:`+dialect.Mask("//etl:Plum@db/*")+`"} 60`, `{glob="lock:?"} 60`, "!Plum")
 }
 
 func TestAStatementRemembersAHoldBetweenTwoScrapes(t *testing.T) {

@@ -1,13 +1,12 @@
 package metrics
 
 import (
-	"fmt"
 	"math"
-	"unicode/utf8"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 )
 
 // statedDescs describes the series of statements. A Collector builds them, so that other commands need not at their start.
@@ -50,7 +49,7 @@ func (out sink) stated(d *statedDescs, t tally) {
 		out.gauge(d.problems, float64(n), p.group, p.status.String())
 	}
 	for _, one := range t.stated {
-		glob := globLabel(one.Glob)
+		glob := dialect.MaskGlob(one.Glob) // which is valid UTF-8, and differs for each glob
 		if one.MaxHold != 0 {
 			out.gauge(d.limit, one.limitSeconds(), glob)
 		}
@@ -76,13 +75,4 @@ func (one *statedTally) limitSeconds() float64 {
 		return math.Inf(1)
 	}
 	return limit.Seconds()
-}
-
-// globLabel does not shorten a glob, since an alert's command needs all of it. Two globs that differ only in bytes
-// that are no UTF-8 must not get the same label, which would fail the scrape.
-func globLabel(glob string) string {
-	if utf8.ValidString(glob) {
-		return glob
-	}
-	return fmt.Sprintf("%+q", glob)
 }

@@ -36,6 +36,24 @@ func TestAReleaseOfAHiddenValueGetsTheTokenOfTheHoldThatItEnded(t *testing.T) {
 	}
 }
 
+func TestAReleaseWithoutAHashGetsTheTokenOfTheHoldThatItEnded(t *testing.T) {
+	at := time.Unix(1_800_000_000, 0)
+	release := &Release{At: at, Done: true, NamesAny: true}
+	m := summing{releases: map[string][]*Release{"a": {release}}}
+	m.saw("a", "web-1:4711")
+	earlier := Hold{Token: "web-1:4711", From: at.Add(-2 * time.Hour)}
+	m.attributeToRelease("a", &earlier, at.Add(-time.Hour), at.Add(-time.Hour))
+	if !release.Seen || release.Token != "" || earlier.Ended == inspect.Operator {
+		t.Errorf("%+v ended %+v", release, earlier)
+	}
+
+	ended := Hold{Token: "web-2:4711", From: at.Add(-time.Minute)}
+	m.attributeToRelease("a", &ended, at, at)
+	if release.Token != ended.Token || ended.Ended != inspect.Operator {
+		t.Errorf("%+v ended %+v", release, ended)
+	}
+}
+
 func TestAReleaseUnderAMaskedKeyIsMatchedToItsLock(t *testing.T) {
 	const key = "lock:sync:postgres://etl:Plum@db/shop"
 	masked := dialect.MaskName(key)

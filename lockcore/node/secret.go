@@ -65,7 +65,7 @@ const hidden = "[hidden]"
 // tell what the secret is.
 const shortSecret = 3
 
-// ordinary are words that servers use of themselves. Hiding one of them where
+// ordinary are words that servers and dlock use of themselves. Hiding one of them where
 // it is no echo would tell that it is a password, and make the text useless.
 const ordinary = `
 	ASK AUTH BUSY CLUSTERDOWN CROSSSLOT DENIED ERR EXECABORT HELLO LOADING MASTERDOWN MISCONF MOVED NOAUTH NOPERM
@@ -75,7 +75,9 @@ const ordinary = `
 	dataset default denied disabled enough error failed good internal invalid keys loading lock locked lowercase
 	master matching maxmemory maximum memory number password passwords pattern permission permissions protected
 	protocol reached read redis refused replica replicas required reset root running script secret server servers
-	snapshot subcommand syntax timeout unknown unsupported used user username using value version without write wrong`
+	snapshot subcommand syntax timeout unknown unsupported used user username using value version without write wrong
+	a all an and any are as at be but by can db for has if in is it its key may new no node nodes not now of on one or
+	out quorum run see set so the to try up use was yet`
 
 var ordinaryWords = strings.Fields(ordinary)
 

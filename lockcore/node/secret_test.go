@@ -34,6 +34,8 @@ func TestRedact(t *testing.T) {
 		// Such words themselves: in quotes only.
 		{"password", "WRONGPASS invalid username-password pair", "WRONGPASS invalid username-password pair"},
 		{"password", "unknown 'password' or `password`", "unknown '[hidden]' or `[hidden]`"},
+		{"no", "no node replied, and 'no' is wrong", "no node replied, and '[hidden]' is wrong"},
+		{"node", "no node of 3 nodes replied", "no node of 3 nodes replied"},
 		{"LOADING", "LOADING Redis is loading", "LOADING Redis is loading"},
 		// What is repeated of arguments goes as a whole.
 		{"password", "ERR unknown command 'AUTH', with args beginning with: 'password' ", "ERR unknown command 'AUTH', with arguments [hidden]"},

@@ -78,13 +78,9 @@ func (gs Groups) underMask(pattern string) *Group {
 	if !gs.hasMasks() {
 		return nil
 	}
-	g := gs.named(dialect.MaskGroup(pattern))
-	if g != nil {
-		return g.renamed(pattern)
-	}
-	for wider := range widerPatterns(pattern) {
+	for _, wider := range slices.AppendSeq([]string{pattern}, widerPatterns(pattern)) {
 		g := gs.named(dialect.MaskGroup(wider))
-		if g != nil && g.Folded {
+		if g != nil && (wider == pattern || g.Folded) {
 			return g.renamed(wider)
 		}
 	}

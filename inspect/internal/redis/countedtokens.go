@@ -26,7 +26,7 @@ func (s *formSearch) isOnlyCounted(f *form, name string, usualTTL time.Duration)
 		return false
 	}
 	lifetime := key.sample.ReadAt().Sub(key.storedSince(usualTTL)) + key.ttl()
-	mayBeLink := lifetime > minLinkLifetime && endsInSecret(name)
+	mayBeLink := lifetime > minLinkLifetime && endsInToken(name)
 	suggestsToken := mayBeLink || s.scan.forms.followed[f.id].mostlyExpires()
 	// The locks of a crashed worker expire too.
 	return suggestsToken && !s.suggestsHolder(name, key.sample)
@@ -52,9 +52,9 @@ var secretPatterns = sync.OnceValue(func() namePatterns {
 	}
 })
 
-// endsInSecret reports a name such as magiclink:TOKEN. Masking protects only values, so its row would show the secret.
+// endsInToken reports a name such as magiclink:TOKEN. Masking protects only values, so its row would show the secret.
 // Tokens are in hexadecimal or have both cases. Most IDs of records, such as ULIDs, have one case.
-func endsInSecret(name string) bool {
+func endsInToken(name string) bool {
 	last := name[strings.LastIndexAny(name, ":/")+1:]
 	if len(last) < minSecretLength || !dialect.StoresRandomToken(dialect.Clues{Entry: dialect.Text(name, last)}) {
 		return false

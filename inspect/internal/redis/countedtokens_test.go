@@ -32,7 +32,7 @@ func TestOnlyARandomEndOfANameIsASecret(t *testing.T) {
 		"billing:monthly-statement-of-accounts":              false,
 		"tenant:16dc368a89b428b2485484313ba67a39:migration":  false,
 	} {
-		if endsInSecret(name) != want {
+		if endsInToken(name) != want {
 			t.Errorf("%s: want %v", name, want)
 		}
 	}

@@ -1,6 +1,7 @@
 package group_test
 
 import (
+	"regexp"
 	"testing"
 
 	"dlock/lockcore/metrics/group"
@@ -20,7 +21,20 @@ func TestALabelEndsWithThePlainText(t *testing.T) {
 		"job=email:7":                         "job=*",
 		`Import:{"password":"Plum"}`:          "Import:{*",
 		"hook:QxKrtLmGvnPHksTRwzMbq":          "hook:*",
-		"\xffPlum":                            "*",
+		"ImportCSVFromSFTP":                   "ImportCSVFromSFTP",
+		"ExportGDPRDataToS3":                  "ExportGDPRDataToS*",
+		"mail:O'Brien:7":                      "mail:O'Brien:*",
+		"task:b'Plum'":                        "task:b*",
+		"backup@eu-west-1":                    "backup@eu-west-*",
+		"backup@eu:daily":                     "backup@eu:daily",
+		"sync:Plum@db":                        "sync:*",
+		"dump -uroot -pPlum#9 shop":           "dump -u*",
+		"dump --password Plum":                "dump --password *",
+		"report --daily":                      "report --daily",
+		"map[password:Plum user:etl]":         "map[password:*",
+		"password:reset:7":                    "password:reset:*",
+		"change_password:7:mail":              "change_password:*:mail",
+		"jane@example.com":                    "*",
 		"":                                    "(empty)",
 	} {
 		got := group.Label(name)
@@ -34,5 +48,25 @@ func TestGroupsWithOneLabelStayApart(t *testing.T) {
 	const email, backup = "job=email:7", "job=backup:7"
 	if group.Of(email) == group.Of(backup) || group.Label(email) != group.Label(backup) {
 		t.Error(group.Of(email), group.Of(backup), group.Label(email), group.Label(backup))
+	}
+}
+
+func TestALabelWithoutWordsHasTheHashOfItsGroup(t *testing.T) {
+	form := regexp.MustCompile(`^\W*\*#[a-p]{6}$`)
+	groupOf := make(map[string]string)
+	for _, name := range []string{
+		"\xffPlum", `{"job":"mail","id":7}`, `{"job":"mail","id":81}`, `{"job":"backup","id":7}`,
+		"Plum@db:5432", "Plum@db/shop", "jane@example.com:cart", "joe@example.com:cart", "jane@example.com:mail",
+	} {
+		label := group.Label(name)
+		if !form.MatchString(label) || group.Label(label) != label || group.NewSet(1).Of(name) != label {
+			t.Errorf("%q has the label %q", name, label)
+		}
+		for other, ofOther := range groupOf {
+			if (other == label) != (ofOther == group.Of(name)) {
+				t.Errorf("%q has the label %q, and %q has %q", name, label, ofOther, other)
+			}
+		}
+		groupOf[label] = group.Of(name)
 	}
 }

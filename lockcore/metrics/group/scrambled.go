@@ -46,6 +46,28 @@ func Scrambled(s string) bool {
 	return turns > 1 && 5*inSyllables < 3*letters
 }
 
+var (
+	// camelCase matches a series of words, each of which may follow an acronym or a number.
+	camelCase = lazily(`^[a-z]*(([A-Z]{2,6}\d{0,3}|[A-Z]?\d{1,4}|[A-Z]$)?` +
+		`([AEIOUS][a-z]{2,}|[A-Z][aehilorwuy][a-z]+|To|Of|In|On|By|As|At|Is|Id|Db|Up|[-_/][a-z]*|$))+$`)
+	casedWord = lazily(`[A-Za-z][a-z]{2,}`)
+)
+
+// IsCamelCase reports a name of words and acronyms, such as ImportCSVFromSFTP, whose changes of case can pass for random.
+func IsCamelCase(name string) bool {
+	if !strings.ContainsFunc(name, unicode.IsUpper) || !camelCase().MatchString(name) {
+		return false
+	}
+	inWords := 0
+	for _, word := range casedWord().FindAllString(name, -1) {
+		if !Pronounceable(word) {
+			return false
+		}
+		inWords += len(word)
+	}
+	return 3*inWords >= len(name)
+}
+
 func isSmall(c byte) bool { return 'a' <= c && c <= 'z' }
 
 // Pronounceable reports three or more letters with enough vowels, spread among them.

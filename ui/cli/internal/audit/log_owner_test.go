@@ -72,6 +72,20 @@ func TestTheOwnerIsTheHolderAsTheScreenShowsIt(t *testing.T) {
 	}
 }
 
+func TestOnlyARandomTokenHasItsHashLogged(t *testing.T) {
+	for token, isRandom := range map[string]bool{
+		"5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa": true, "web-3:7f3a9c1e5b2d8f604a7c3e9b1d5f8a2c6e0b4d79": true,
+		"4711": false, "1": false, "hunter2": false, "web-3:4711": false,
+	} {
+		lines, raw := loggedLines(t, clitest.Lock("lock:door:pin", clitest.Never, token), "")
+		for _, rec := range lines {
+			if (rec.TokenSHA256 != nil) != isRandom || strings.Contains(raw, clitest.TokenSHA256(token)) != isRandom {
+				t.Errorf("token %q: want its hash: %t\n%s", token, isRandom, raw)
+			}
+		}
+	}
+}
+
 func TestThePlansReasonIsRecorded(t *testing.T) {
 	for ofPlan, want := range map[string]string{"": "of the command", "pod died": "pod died"} {
 		lines, raw := loggedLines(t, clitest.Lock("lock:a", clitest.Never, "t"), ofPlan)

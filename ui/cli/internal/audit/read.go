@@ -138,12 +138,13 @@ func releaseOf(rec *entry) record.Release {
 	} else if rec.Detail != nil {
 		outcome += ": " + *rec.Detail
 	}
-	// A hidden token cannot be compared, so its key and its time decide.
+	// A hidden token cannot be compared, nor one without a hash, so its key and its time decide.
 	return record.Release{
 		At:       time.Time(rec.At),
 		Key:      document.RawKey(rec.Key),
 		Owner:    orEmpty(rec.Owner),
 		Names:    func(token string) bool { return shared.TokenHash(token) == hash || dialect.IsHidden(token) },
+		NamesAny: hash == "" && rec.Attempt != nil,
 		Operator: Identity{rec.Operator, orEmpty(rec.SudoUser)}.String(),
 		Reason:   orEmpty(rec.Reason),
 		Outcome:  outcome,

@@ -279,6 +279,9 @@ func (e *exporterLink) query(ctx context.Context, own Inspector) {
 			err = mismatch
 		}
 	}
+	if evidence != nil && !e.onlyAges {
+		err = cmp.Or(err, evidence.CheckMasked(e.f.Settings.Statements))
+	}
 	if evidence != nil && e.f.Settings.From("stuck-after").Kind != settings.FromDefault {
 		evidence.StuckAfter = 0
 	}

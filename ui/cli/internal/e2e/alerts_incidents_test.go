@@ -119,6 +119,17 @@ var alertIncidents = []alertIncident{
 		code: exit.Trouble, says: `dlock release lock:report:7`, cure: (*onCall).follow,
 	},
 	{
+		alert: "DlockNoExpiry", variant: "of a label with a hash", before: abandoning(0, "lock:jane@example.com:cart"),
+		metric: "dlock_locks_no_expiry_suspect", series: `\{[^}]*group="\*#[a-p]{6}"[^}]*\} [1-9]`,
+		code: exit.Trouble, says: `dlock release lock:jane@example.com:cart`, cure: (*onCall).follow,
+	},
+	{
+		alert: "DlockHeldTooLong", variant: "of a masked glob", export: []string{"--max-hold=lock:mail:jane@example.com:*=1h"},
+		before: abandoning(5*time.Hour, "lock:mail:jane@example.com:7"),
+		metric: "dlock_stated_overdue", series: aboveZero,
+		code: exit.Trouble, says: `masks its statement.*lock:mail:jane@example.com:7`,
+	},
+	{
 		alert: "DlockHeldTooLong", export: []string{"--max-hold=lock:nightly=1h"}, before: abandoning(5*time.Hour, "lock:nightly"),
 		metric: "dlock_stated_overdue", series: aboveZero,
 		code: exit.Trouble, says: `past its stated limit.*dlock release lock:nightly`, cure: (*onCall).follow,

@@ -12,6 +12,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/inspect/dialect"
+	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
@@ -110,6 +111,41 @@ func TestRecordingAndReportHaveNoGuessableHash(t *testing.T) {
 	report := s.Run("replay", recording, "--export", "-").Out
 	harness.WantOnEitherStream(t, harness.Result{Out: report}, dialect.MaskName(sessionLock), "lock:door:password", "!hidden:")
 	wantNoSecrets(t, "the report", report, sessionID, hashOf(doorPIN))
+}
+
+func TestTheAuditLogHasNoGuessableHash(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	token := uuid.NewString()
+	// Lists show the first value, and mask the other two.
+	values := map[string]string{"lock:door:pin": doorPIN, "vault:lease:db": "hunter2", "vault:lease:web": token}
+	for key, value := range values {
+		s.Do([]int{1}, "SET", key, value, "EX", 3600)
+	}
+	file := filepath.Join(t.TempDir(), "audit.jsonl")
+	harness.WantCode(t, s.Run("release", "vault:lease:db", "--token", dialect.Mask("hunter3"), "--yes", "--audit", file), exit.NotThere)
+	for key, value := range values {
+		harness.WantCode(t, s.Run("release", key, "--token", dialect.Mask(value), "--yes", "--audit", file), exit.OK)
+	}
+	logged := harness.Result{Out: clitest.ReadFile(t, file)}
+	harness.WantOnEitherStream(t, logged, hashOf(token), "!"+hashOf(doorPIN), "!"+hashOf("hunter2"), "!"+hashOf("hunter3"))
+}
+
+func TestACommandSaysThatItLacksAMaskedStatement(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	const secretGlob = "lock:sync:postgres://etl:Plum-orchard@db/*"
+	values := map[string]string{"lock:shard:1": uuid.NewString()}
+	address := withOldLocks(s, values, 5*time.Hour, "--max-hold=lock:shard:?=1h", "--leader="+secretGlob+"=1")
+	for _, path := range []string{"/locks", "/locks?form=evidence", "/metrics"} {
+		wantNoSecrets(t, path, bodyOf(t, address+path), "Plum-orchard")
+	}
+
+	const warning = "masks its statement about lock:sync:postgres:sha256:"
+	laptop := laptopOf(s)
+	harness.WantOnEitherStream(t, laptop.Run("get", "lock:shard:1", "--exporter", address), "its stated limit is 1h", warning)
+	harness.WantOnEitherStream(t, laptop.Run("ls", "--exporter", address), "!leader")
+	harness.WantOnEitherStream(t, laptop.Run("ls", "--exporter", address, "--leader="+secretGlob+"=1"), "!"+warning)
 }
 
 func TestAReportHasNoAddressAndNoValueUnderASecretsName(t *testing.T) {

@@ -45,6 +45,7 @@ var secretForms = []string{
 	`{"user":"etl","pw":"%s"}`, `{"user": "etl", "note": "it is %s now"}`, `["etl","%s"]`, `('etl', '%s')`,
 	`a:1:{s:2:"pw";s:12:"%s";}`, "<job><pw>%s</pw></job>", "---\npw: %s\n", "\x82\xa2pw\xac%s", "\xff\x00%s",
 	`{"pw":"%s","at":1790000000}`, `{"owner":"web-2","pid":7,"pw":"%s"}`,
+	"mysqldump -h db -uroot -p%s#9 shop", "map[password:%s$7 user:etl]", "task:b'%s'",
 	strings.Repeat("export-of-invoices:", 5) + "etl:%s@db",
 }
 

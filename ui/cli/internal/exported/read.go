@@ -14,6 +14,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/agecache"
+	"dlock/inspect/dialect"
 	"dlock/inspect/textfile"
 	"dlock/ui/internal/document"
 )
@@ -240,6 +241,8 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 		return nil, err
 	}
 
+	// A masked glob matches no key, so its leader would seem to be missing.
+	e.statements = slices.DeleteFunc(e.statements, func(s inspect.Statement) bool { return dialect.IsMaskedName(s.Glob) })
 	e.Sightings = d.sightings()
 
 	if len(d.Match) > 2*inspect.MaxStatements { // it scans for its statements too

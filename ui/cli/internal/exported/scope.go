@@ -1,11 +1,13 @@
 package exported
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/text"
 )
 
 // This file decides which keys a command reads because the exporter does.
@@ -24,13 +26,23 @@ func (e *Evidence) takeGlobs(match []string) {
 
 	// A statement's own rules decide whether its key is a lock.
 	for _, s := range e.statements {
-		masked := dialect.MaskName(s.Pattern())
-		e.globs = slices.DeleteFunc(e.globs, func(glob string) bool { return glob == s.Pattern() || glob == masked })
+		e.globs = slices.DeleteFunc(e.globs, func(glob string) bool { return glob == s.Pattern() })
 	}
 
 	// A masked glob matches no key, so the reported keys have to show where those locks are.
 	e.guessesGlobs = e.guessesGlobs || slices.ContainsFunc(e.globs, dialect.IsMaskedName)
 	e.globs = slices.DeleteFunc(e.globs, dialect.IsMaskedName)
+}
+
+// CheckMasked returns an error if the exporter has masked a statement that a command does not have itself.
+func (e *Evidence) CheckMasked(own inspect.Statements) error {
+	for _, theirs := range e.Sightings.Statements {
+		isSame := func(s inspect.Statement) bool { return dialect.MaskGlob(s.Glob) == theirs.Glob }
+		if dialect.IsMaskedName(theirs.Glob) && !slices.ContainsFunc(own, isSame) {
+			return fmt.Errorf("masks its statement about %s; to check it here, add it to your profile", text.Name(theirs.Glob))
+		}
+	}
+	return nil
 }
 
 // noteKey takes the keys in the order of the reply, so the worst locks get the room.

@@ -78,7 +78,7 @@ func addReport(f *cmdutil.Factory, b *bytes.Buffer, r *record.Recording, name, g
 	}
 	notes := []shared.Text{shared.Own(gone), shared.Own(output.Overlap(r)), shared.Own(audit.Note())}
 	if len(f.Settings.Mute) > 0 { // a glob can be a whole key, since dlock suggests the pattern of a group
-		notes = append(notes, shared.Own("Unconfirmed alarms are muted for ").Then(shared.Names(f.Settings.Mute)))
+		notes = append(notes, shared.Own("Unconfirmed alarms are muted for ").Then(shared.Globs(f.Settings.Mute...)))
 	}
 	report.Write(b, text.CleanMax(name, 200), notes, sum, audit.WasRead)
 	return nil

@@ -60,8 +60,7 @@ func (m masks) withHolders(key string) *shared.Lock {
 
 // value returns what stands for a token that is a hash.
 func (m masks) value(token string) (shown string, isHash bool) {
-	_, isMasked := dialect.Masked(token)
-	if !isMasked && !dialect.IsHashToken(token) {
+	if !dialect.IsHash(token) {
 		return "", false
 	}
 	if m.numbers[token] == 0 {
@@ -76,6 +75,9 @@ func (m masks) sentence(masked shared.Text, most int) string {
 	for i, word := range parts {
 		token := strings.Trim(word, `.,;:()"'`)
 		shown, isHash := m.value(token)
+		if strings.Contains(word, ")") { // the sentence has its own parentheses
+			shown = strings.Trim(shown, "()")
+		}
 		if isHash {
 			parts[i] = strings.Replace(word, token, shown, 1)
 		}

@@ -61,6 +61,13 @@ func TestReportHasNoSessionIDAndNoHashOfAValue(t *testing.T) {
 		[]string{id[:8], id[len(id)-8:], pin[len("sha256:"):][:6]})
 }
 
+func TestAMaskedTokenInParenthesesGetsNoSecondPair(t *testing.T) {
+	found := record.Found{Key: "lock:report", Finding: inspect.Finding{
+		ID: "overrun", Severity: inspect.High, Text: "The previous holder (token " + dialect.Mask("4821") + ") may still be running.",
+	}}
+	wantReport(t, &record.Summary{Findings: []record.Found{found}}, []string{"holder (token masked 1) may"}, []string{"))"})
+}
+
 func TestAFindingWithAVeryShortTimeStaysWhole(t *testing.T) {
 	found := record.Found{Key: "lock:report", Finding: inspect.Finding{
 		ID: "overrun", Severity: inspect.High, Text: "Renewed <1s ago. For at least <1ms neither had released it.",

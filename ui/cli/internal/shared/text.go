@@ -30,14 +30,14 @@ func (t Text) Then(more Text) Text { return Text{t.text + more.text} }
 // Own is a text that no client has written: dlock's own words, a setting, or what an operator is called.
 func Own[S ~string](s S) Text { return Text{string(s)} }
 
-// Name is a key or a glob.
+// Name is a key.
 func Name(key string) Text { return Text{dialect.MaskName(key)} }
 
-// Names is a list of keys or globs.
-func Names(keys []string) Text {
+// Globs is a list of the user's globs.
+func Globs(globs ...string) Text {
 	var masked []string
-	for _, key := range keys {
-		masked = append(masked, dialect.MaskName(key))
+	for _, glob := range globs {
+		masked = append(masked, dialect.MaskGlob(glob))
 	}
 	return Text{strings.Join(masked, ", ")}
 }

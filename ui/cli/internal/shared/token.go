@@ -1,6 +1,8 @@
 package shared
 
 import (
+	"slices"
+
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 )
@@ -14,17 +16,16 @@ func TokenHash(token string) string {
 	return dialect.HashOf(token)
 }
 
-// RandomTokenHash is the [TokenHash] of a lock's only owner, unless its value could be guessed from that.
-func RandomTokenHash(l *inspect.Lock) (hash Text, isRandom bool) {
-	owners := inspect.Snapshot{Locks: []*inspect.Lock{l}}.WithoutGuessableHashes().Locks[0].Owners
-	if len(owners) != 1 {
-		return hash, false
+// RandomTokenHash is the [TokenHash] of a token, or empty if its value could be guessed from that. Of a token that is
+// a hash, only the lock that has it knows that. The lock may be nil.
+func RandomTokenHash(l *inspect.Lock, token string) Text {
+	isRandom := token != "" && !dialect.Filler(token) && !dialect.IsGuessable(token)
+	if dialect.IsHash(token) {
+		isStored := l != nil && slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return o.Token == token })
+		isRandom = isStored && !l.HasGuessableValue() && !dialect.IsHidden(token)
 	}
-	token := owners[0].Token
-	_, isMasked := dialect.Masked(token)
-	isGuessable := !isMasked && (token == "" || dialect.Filler(token) || dialect.IsGuessable(token))
-	if isGuessable || dialect.IsHidden(token) {
-		return hash, false
+	if !isRandom {
+		return Text{}
 	}
-	return Text{TokenHash(token)}, true
+	return Text{TokenHash(token)}
 }
