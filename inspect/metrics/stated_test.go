@@ -150,7 +150,9 @@ func TestSimilarGlobsKeepTheirOwnSeries(t *testing.T) {
 }
 
 func TestTheLabelOfAGlobHasNoSecret(t *testing.T) {
-	all := inspect.Statements{{Glob: "lock:sync:postgres://etl:Plum@db/*", MaxHold: time.Minute}, {Glob: "lock:?", MaxHold: time.Minute}}
+	all := inspect.Statements{
+		{Glob: "lock:sync:postgres://etl:Plum@db/*", MaxHold: time.Minute}, {Glob: "lock:?", MaxHold: time.Minute},
+	}
 	c := metrics.New(0)
 	c.Observe(statedSnapshot(all))
 	wantLines(t, c, `{glob="lock:sync:postgres:`+dialect.Mask("//etl:Plum@db/*")+`"} 60`, `{glob="lock:?"} 60`, "!Plum")

@@ -332,7 +332,7 @@ func TestAuditFile(t *testing.T) {
 	if len(nodes) != 3 || nodes[2].(map[string]any)["detail"] != "connection refused" || nodes[2].(map[string]any)["expires_in_ms"] != 12000.0 {
 		t.Errorf("nodes: %v", nodes)
 	}
-	if second["attempt"] != nil || second["outcome"] != string(inspect.OutChanged) || second["freed"] != nil || second["token_sha256"] != tokenSHA256("somebody-else") {
+	if second["attempt"] != nil || second["outcome"] != string(inspect.OutChanged) || second["freed"] != nil || second["token_sha256"] != nil {
 		t.Errorf("an attempt that was not sent: %v", second)
 	}
 }
