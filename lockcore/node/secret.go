@@ -79,8 +79,6 @@ const ordinary = `
 	a all an and any are as at be but by can db for has if in is it its key may new no node nodes not now of on one or
 	out quorum run see set so the to try up use was yet`
 
-var ordinaryWords = strings.Fields(ordinary)
-
 // Redact returns the text without a secret in it. What a server repeats of
 // arguments that it did not understand is cut off as a whole. Elsewhere a
 // secret is hidden wherever it occurs, with two exceptions, since the text
@@ -96,7 +94,7 @@ func (s Secrets) Redact(text string) string {
 	for _, word := range s.in(text) {
 		switch {
 		case !strings.Contains(text, word):
-		case slices.Contains(ordinaryWords, word):
+		case slices.Contains(strings.Fields(ordinary), word):
 			text = replaceBetween(text, word, isQuote)
 		case len(word) <= shortSecret || strings.Contains(ordinary, word):
 			text = replaceBetween(text, word, isNoLetter)
