@@ -20,15 +20,17 @@ type entry struct {
 	renewed, period int64
 	// young is [inspect.Lock.StartBound] at the last read, or 0.
 	young int64
-	// first is when a unique token was first seen, whatever its renewals since then. It is 0 unless
+	// first is when a random token was first seen, whatever its renewals since then. It is 0 unless
 	// [lastsThroughRenewals].
 	first int64
-	// key is a hash of the key alone for a unique token without a TTL, and else 0.
+	// key is a hash of the key alone for a random token without a TTL, and else 0.
 	key int64
 	// keptAccess is that of [evidence.OwnRead] for the last read, or 0.
 	keptAccess int64
 	// clock is the offset of the server's clock by which sure was last checked; see [packedOffset].
 	clock int64
+	// hung is [inspect.Lock.HungAt], or 0.
+	hung int64
 }
 
 // entries maps holds to entries in less than half the memory of a plain map, which would be a fifth of what
@@ -73,10 +75,11 @@ func (all *entries) put(h holdHash, s entry) {
 		all.index(h, s)
 	}
 
-	b := make([]byte, 0, 14*binary.MaxVarintLen64)
+	b := make([]byte, 0, 15*binary.MaxVarintLen64)
 	for _, n := range [...]int64{
 		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since,
 		s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key, s.keptAccess, s.clock, s.trip,
+		s.hung,
 	} {
 		b = binary.AppendVarint(b, n)
 	}
@@ -121,6 +124,7 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 	s.keptAccess = next()
 	s.clock = next()
 	s.trip = next()
+	s.hung = next()
 	return s, size
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 )
 
@@ -37,6 +38,8 @@ func TestAnAgeLastsThroughRenewalsBetweenRuns(t *testing.T) {
 		"an earlier expiry":            {token: randomToken, age: time.Minute, renewed: true, pause: s, ttl: 2 * s},
 		"a periodic check":             {token: randomToken, age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl, single: true},
 		"a release":                    {token: randomToken, age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl, strict: true},
+		"16 hex digits":                {token: "ee7cc5d0efebfea7", age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl, want: true},
+		"16 hex digits in a release":   {token: "ee7cc5d0efebfea7", age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl, strict: true},
 		"a constant":                   {token: "1", age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl},
 		"a process":                    {token: "web-2:812", age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl},
 		"a UUID that names its thread": {token: randomToken + ":17", age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl},
@@ -126,5 +129,54 @@ func TestASlowReadIsNotTakenForARenewal(t *testing.T) {
 		if since.Equal(l.HeldSince) != c.isSame {
 			t.Errorf("%s: it was seen since %v", name, since)
 		}
+	}
+}
+
+func TestALaterRunRecallsAHangAndTheAgeOfItsRandomToken(t *testing.T) {
+	const token, ttl = "ee7cc5d0efebfea7", 10 * time.Second
+	dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
+	open := func() *Cache {
+		ages := Open(dir, []string{"a"}, func() time.Time { return now })
+		ages.NotePolling()
+		return ages
+	}
+	id := inspect.ID{Key: "lock:a"}
+	history := judge.NewHistory(judge.Rules{Quorum: 1, Statements: judge.Statements{{Glob: id.Key, MaxHold: 20 * time.Second}}})
+	track := new(judge.Track)
+	poll := func(reply evidence.Sample) *inspect.Lock {
+		now = now.Add(time.Second)
+		reply.Asked = &evidence.Trip{Sent: now, Received: now}
+		node := &judge.NodeStatus{Name: "n1", State: judge.NodeUp}
+		history.Begin(now, time.Second)
+		defer history.End()
+		return history.Step(track, id, judge.Ballots{{Node: node, Answers: true, Sampled: true, Sample: reply}}).Lock
+	}
+	l := poll(evidence.Sample{})
+	reading := evidence.Decode(dialect.Text(id.Key, token), dialect.Libraries{})
+	for age := range 31 {
+		l = poll(evidence.Sample{Presence: evidence.Present, Reading: reading, Life: ttl - time.Duration(age%3)*time.Second})
+	}
+	ages := open()
+	ages.Record(now, []*inspect.Lock{l})
+	if err := ages.Save(); err != nil {
+		t.Fatal(err)
+	}
+
+	hung := now
+	proven := open().SeenSince(id, token, judge.Sighting{Expiry: l.Expiry, Used: now, Repeats: true})
+	if proven.Before(l.LastRenewal) && !proven.IsZero() {
+		t.Errorf("a release relies on %v before the last renewal", l.LastRenewal.Sub(proven))
+	}
+	now = now.Add(5 * time.Minute)
+	since, _ := open().Since(id, token, inspect.Expiry{At: now.Add(ttl)}, now)
+	if since.IsZero() || !since.Equal(l.HeldSince) {
+		t.Errorf("held since %v, want %v", since, l.HeldSince)
+	}
+	if !open().HungAt(id, token).Equal(hung) || !open().HungAt(id, randomToken).IsZero() {
+		t.Errorf("hung at %v, and another token at %v", open().HungAt(id, token), open().HungAt(id, randomToken))
+	}
+	now = now.Add(hangRetention)
+	if !open().HungAt(id, token).IsZero() {
+		t.Error("an old hang is recalled")
 	}
 }

@@ -173,10 +173,10 @@ func (v Verdict) Found() inspect.Status {
 	return inspect.Status{Name: v.Status, Unconfirmed: v.Unconfirmed}
 }
 
-// isSameHold needs both a value that does not repeat and an unchanged expiry. Workers that write 1 may share a fixed
+// isSameHold needs both a random token and an unchanged expiry. Workers that write 1 may share a fixed
 // deadline, and a process may use one UUID for all its jobs. One read cannot tell a renewal from the next of those.
 func (v Verdict) isSameHold(l *inspect.Lock) bool {
-	if l.ValueRepeats() || v.Expires.IsZero() || l.Expiry.Never {
+	if !looksRandom(l) || v.Expires.IsZero() || l.Expiry.Never {
 		return false
 	}
 	return l.Expiry.At.Sub(v.Expires).Abs() <= evidence.SlowReplySlack

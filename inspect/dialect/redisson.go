@@ -79,6 +79,8 @@ func (redisson) Recognise(e Entry) (Decoded, bool) {
 // repeats: a thread is the same each time, unlike a permit.
 func (r redisson) repeats(token string) bool { return r.thread(token) != "" || isBase64Hash(token) }
 
+func (redisson) reusesTokens() {}
+
 func (redisson) thread(token string) string {
 	owner, _ := redissonWriter(token)
 	thread, _ := redissonThread(owner)

@@ -4,7 +4,7 @@ import "strings"
 
 // Repeats reports whether the next holder of a lock of this dialect may well
 // have the same token, so that a release which compares it can hit a grant that
-// nobody has looked at.
+// nobody has looked at. Alarms use [KindOfValue] instead.
 func Repeats(d Dialect, token string) bool {
 	one, ok := d.(library)
 	return ok && one.repeats(token)
@@ -41,6 +41,9 @@ type uniqueText struct {
 type repeating struct{}
 
 func (repeating) repeats(string) bool { return true }
+
+// reusesTokens marks a library whose tokens are known to repeat, however random they look.
+func (repeating) reusesTokens() {}
 
 // repeatingText is a [text] that is [repeating].
 type repeatingText struct {

@@ -91,6 +91,18 @@ func (r *Reading) Repeats(token string) bool {
 	return dialect.Repeats(r.releaser(), token)
 }
 
+// ValueKind is what an alarm may conclude from finding the token again. A release needs [Reading.Repeats].
+func (r *Reading) ValueKind(token string) dialect.ValueKind {
+	h, isHolder := r.Holder(token)
+	if isHolder {
+		token = h.Token // it may have been masked
+	}
+	return dialect.KindOfValue(r.releaser(), token)
+}
+
+// LooksRandom reports whether alarms take the token for that of one hold.
+func (r *Reading) LooksRandom(token string) bool { return r.ValueKind(token) == dialect.RandomValue }
+
 // Thread is [dialect.ThreadOf] of an unmasked token.
 func (r *Reading) Thread(token string) string { return dialect.ThreadOf(r.releaser(), token) }
 

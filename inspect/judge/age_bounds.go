@@ -105,6 +105,8 @@ func (b *startBounds) earliest(counts func(startSource) bool) (first bound) {
 type lockStart struct {
 	// seen is the first sighting on which a release may rely, or zero.
 	seen evidence.Moment
+	// rewritten is when another holder may last have written the same value, or zero. No proof begins earlier.
+	rewritten evidence.Moment
 	// doubtfulIdle is the start according to an idle time that may be inherited, if that is before HeldSince.
 	doubtfulIdle evidence.Moment
 	// own is what HeldSince was before a [Report] replaced it, and ownIsMinimum is its HeldIsMinimum.

@@ -52,15 +52,16 @@ func (l *Lock) ProvenAge(now time.Time) ProvenAge {
 
 // ageOfHold is [Lock.ProvenAge] whether or not the holder is running. The lock must have no report.
 func (l *Lock) ageOfHold(now time.Time) (p ProvenAge) {
-	since := l.valueSince()
+	first := l.valueSince()
+	since := l.afterRewrite(first)
 	p.estimated = !since.Equal(l.HeldSince)
 	if !since.IsZero() && (!p.estimated || since.Before(now)) {
 		p.AtLeast = max(0, now.Sub(since))
 		p.SameValueFor = p.AtLeast
 		p.Known = true
 	}
-	if p.Known && l.startSeen() && !p.estimated {
-		p.AtMost = evidence.Known(p.AtLeast)
+	if l.startSeen() && first.Equal(l.HeldSince) {
+		p.AtMost = evidence.Known(max(0, now.Sub(first)))
 	}
 	if !l.OnRedis() || l.ageSource() == releaseWatch {
 		return p
@@ -114,9 +115,19 @@ func (l *Lock) ValueRepeats() bool {
 	return isHeld && l.OnRedis() && modelOf(*l, owner.Token).Repeats(owner.Token)
 }
 
+// ValueKind is what an alarm may conclude from finding the first owner's value again. A release needs
+// [Lock.ValueRepeats].
+func (l *Lock) ValueKind() dialect.ValueKind {
+	if !l.ValueRepeats() {
+		return dialect.RandomValue
+	}
+	owner, _ := l.Holder()
+	return modelOf(*l, owner.Token).ValueKind(owner.Token)
+}
+
 // valueSince is since when the lock has had its value according to the sources that are proof, or zero.
 func (l *Lock) valueSince() time.Time {
-	seen := l.SeenSince()
+	seen := l.FirstSeen()
 	if l.HeldSince.IsZero() || l.ageSource() != grant {
 		return seen
 	}
@@ -124,9 +135,19 @@ func (l *Lock) valueSince() time.Time {
 	return timeorder.EarlierKnown(seen, l.HeldSince.Add(lead))
 }
 
-// SeenSince is since when dlock on this machine has seen the present value, or zero. Of a store other than Redis it is
-// the time that the store reports.
-func (l *Lock) SeenSince() time.Time {
+// SeenSince is since when dlock on this machine has seen the present value with no sign of another holder, or zero. Of a
+// store other than Redis it is the time that the store reports.
+func (l *Lock) SeenSince() time.Time { return l.afterRewrite(l.FirstSeen()) }
+
+func (l *Lock) afterRewrite(since time.Time) time.Time {
+	if since.IsZero() {
+		return since
+	}
+	return timeorder.Later(since, l.start.rewritten.Time())
+}
+
+// FirstSeen is [Lock.SeenSince] for an alarm, to which a new TTL may be a renewal. It permits no release.
+func (l *Lock) FirstSeen() time.Time {
 	l = l.WithoutReport()
 	switch {
 	case !l.OnRedis():
@@ -160,6 +181,17 @@ func (l *Lock) TakeAge(from *Lock) {
 func (c *Case) fillProof() {
 	if !c.track.tracked.tokenUnknown {
 		c.lock.start.seen = c.track.start.earliest(startSource.isSighting).at
+		c.lock.start.rewritten = c.track.rewrittenAt
+	}
+}
+
+// limitProof takes a time, which may be zero, at which the tracked value was written again. If the value may repeat, a
+// release must take that for an acquisition, even where the age of the alarms goes on.
+func (c *Case) limitProof(written time.Time) {
+	tr := c.track
+	at := evidence.MomentOf(written)
+	if c.Store == dialect.Redis && at > tr.rewrittenAt && tr.lastRead.Repeats(tr.tracked.token) {
+		tr.rewrittenAt = at
 	}
 }
 
@@ -240,6 +272,24 @@ func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
 		return g.OwnLimit > 0 && p.AtLeast >= g.OwnLimit
 	}
 	return !usesEstimate || g.IsOutlastedBy(p.AtLeast, now)
+}
+
+// MayBeWithinLimit reports whether an overdue lock was written so recently that it is within its limit if that was an
+// acquisition. A release then must not even begin to watch it, unless the value names the client that has held it all
+// along or says when it was acquired. Without a TTL, an exporter's polls have ruled out what an access may have been.
+func (l *Lock) MayBeWithinLimit(g *Group, now time.Time) bool {
+	isPolledElsewhere := l.Expiry.Never && l.start.hasReport
+	if l.start.rewritten == 0 || isPolledElsewhere || l.ageSource() == valueStamp {
+		return false
+	}
+	owner, _ := l.Holder()
+	kind := l.ValueKind()
+	namesClient := kind == dialect.HolderValue && dialect.NamesHolder(l.StoredToken(owner.Token))
+	if namesClient || kind == dialect.ConstantValue { // the age of a constant has begun again already
+		return false
+	}
+	limit, isLimited := l.OverdueLimit(g, now)
+	return isLimited && now.Sub(l.start.rewritten.Time()) < limit
 }
 
 // SeenUnrenewedFor is how long dlock has seen the first owner's expiry stay the same. It is 0 without a TTL.

@@ -37,7 +37,7 @@ func (c *Case) applyReport() {
 		tr.start.note(runWithout, r.NotBefore)
 	}
 	since := r.Since
-	if !since.Equal(r.SinceIfRepeated) && tr.lastRead.Repeats(token) {
+	if !since.Equal(r.SinceIfRepeated) && !tr.lastRead.LooksRandom(token) {
 		since = r.SinceIfRepeated
 	}
 	if since.IsZero() {

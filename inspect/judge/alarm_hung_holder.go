@@ -4,25 +4,51 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
 	"dlock/inspect/trace"
 )
 
 // This file tells the log of holds about a hung holder, whose expiry is no new alarm once it has been stopped.
 
+// HungAt is when this run or an earlier one last found the present hold to be a problem while it was renewed on time.
+// It is zero if none has, and in a recording.
+func (l *Lock) HungAt() time.Time { return l.hungAt.Time() }
+
+// recallHang applies to a holder that predates the first poll. The advice of one run is often followed in the next.
+func (c *Case) recallHang() {
+	tr := c.track
+	if c.Store == dialect.Redis {
+		tr.hungAt = evidence.MomentOf(c.Memory.HungAt(c.id, tr.tracked.token))
+	}
+}
+
 // trackHang runs once the lock has its findings, and before its alarm is updated.
 func (c *Case) trackHang() {
-	mayHaveAlarm := len(c.lock.Findings) > 0 || c.alarms[c.id.Key] != nil
-	if !mayHaveAlarm || c.extract || !c.held() || !c.lock.hasOneHolder() || !c.stuck.Renewing() {
-		return
+	tr := c.track
+	mayHaveHang := len(c.lock.Findings) > 0 || c.alarms[c.id.Key] != nil || tr.hungAt != 0
+	if mayHaveHang && !c.extract && c.held() && c.lock.hasOneHolder() {
+		c.updateHang()
 	}
-	switch c.lock.Status().Name {
-	case StatusOverdue, StatusBlocking:
-		c.Holds.NoteHang(c.id.Key, trace.TokenHash(c.track.tracked.token), c.now)
-	default:
-		if c.alarms[c.id.Key] != nil {
-			c.Holds.DropHang(c.id.Key, trace.TokenHash(c.track.tracked.token))
-		}
+	c.lock.hungAt = tr.hungAt
+}
+
+func (c *Case) updateHang() {
+	tr := c.track
+	status := c.lock.Status().Name
+	// A value that names its holder has no age from an earlier run, so this one may be too short to confirm the hang.
+	isRefuted := tr.hungAt != 0 && tr.renewals > 1 && tr.lastRead.LooksRandom(tr.tracked.token)
+	switch {
+	case !c.stuck.Renewing():
+	case status == StatusOverdue, status == StatusBlocking:
+		tr.hungAt = evidence.MomentOf(c.now)
+	case c.alarms[c.id.Key] != nil, isRefuted:
+		tr.hungAt = 0
+		c.Holds.DropHang(c.id.Key, trace.TokenHash(tr.tracked.token))
+	}
+	if tr.hungAt != 0 {
+		c.Holds.NoteHang(c.id.Key, trace.TokenHash(tr.tracked.token), c.now)
 	}
 }
 

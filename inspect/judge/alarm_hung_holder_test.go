@@ -90,3 +90,39 @@ func TestAHangExcusesNoLaterHoldWithTheSameToken(t *testing.T) {
 		}
 	}
 }
+
+func TestStoppingAHolderThatAnEarlierRunFoundHungRaisesNoAlarm(t *testing.T) {
+	const ttl = 10 * time.Second
+	for name, c := range map[string]struct {
+		token         string
+		wasHung       bool
+		isLimitRaised bool
+		want          string
+	}{
+		"a random token":              {token: firstToken, wasHung: true},
+		"a process":                   {token: "run-2:16403", wasHung: true},
+		"it was no problem":           {token: "run-2:16403", want: "overrun"},
+		"this run finds it in bounds": {token: firstToken, wasHung: true, isLimitRaised: true, want: "overrun"},
+	} {
+		s := newServer(t, true, false)
+		if c.wasHung {
+			s.track.Statements = limited(20 * time.Second).Statements
+		}
+		s.keepsRenewing(c.token, 30*time.Second)
+		if s.last.HungAt().IsZero() == c.wasHung {
+			t.Fatalf("%s: hung at %v", name, s.last.HungAt())
+		}
+
+		saved := &fakeMemory{own: s.last.HeldSince, hung: s.last.HungAt()}
+		if c.isLimitRaised {
+			s.track.Statements = limited(time.Hour).Statements
+		}
+		s.restart(saved)
+		s.leads(c.token, 12*time.Second)
+		s.takeOver(ttl)
+		got := s.verdict()
+		if got != c.want {
+			t.Errorf("%s: %q, want %q; %v", name, got, c.want, s.last.Findings)
+		}
+	}
+}

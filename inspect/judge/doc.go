@@ -22,6 +22,7 @@
 //   - loss: holds that a restart, a flush, an eviction, a failover or an expiry has taken from their holder.
 //   - lock: the [Lock] and its fields. The order in lock_order.go is released, and must not change.
 //   - age: when the hold began. age.go decides HeldSince, and age_proven.go which age a release may rely on.
+//     Alarms go by [dialect.KindOfValue], and releases by [dialect.Repeats].
 //   - hold: whether a hold is renewed, stuck or unusual for its group. hold_rule_input.go is the one place for
 //     turning a lock's fields into the input of package holds.
 //   - waiter: polling clients, queues and starvation.

@@ -115,9 +115,9 @@ func (c *Case) settleLoss(changes *nodeChanges, had holder) {
 		return b.Sampled && !b.has(had) && !slices.Contains(changes.lostInOutage, b.Node.Name)
 	})
 
-	// A unique token that comes back was restored. Any other is a new attempt, and does not undo the release.
+	// A random token that comes back was restored. Any other is a new attempt, and does not undo the release.
 	earlier := tr.contention().released
-	if earlier != 0 && (!c.stillStored(had) || tr.lastRead.Repeats(had.token)) {
+	if earlier != 0 && (!c.stillStored(had) || !tr.lastRead.LooksRandom(had.token)) {
 		changes.released = earlier
 	} else if c.verdict.State != Held && c.releaseSeen(had) {
 		changes.released = evidence.MomentOf(c.now)

@@ -359,7 +359,8 @@ func (c *Case) addRenewal(h holder) {
 	tr.renewalTimer.add(c.now, c.polledInTime())
 	left, _ := v.Expiry.Remaining(c.now)
 	text := timetext.Rounded(left) + " left"
-	if tr.lastRead.Repeats(h.token) && !c.renewedByHolder(h) {
+	c.limitProof(c.now)
+	if !c.keepsAge(h) {
 		tr.resetAge(c.now)
 		text += "; or reacquired, as its value is not unique"
 	}

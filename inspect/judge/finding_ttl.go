@@ -161,7 +161,7 @@ func (c *Case) renewalStopped() bool { return c.lock.renews() > 0 && c.stuck.Hol
 // renewedRegularly excludes a value such as 1, for which each new TTL may have been a new hold.
 func (c *Case) renewedRegularly() bool {
 	token := c.track.tracked.token
-	return c.lock.RenewalPeriod != 0 && (dialect.NamesHolder(token) || !c.track.lastRead.Repeats(token))
+	return c.lock.RenewalPeriod != 0 && c.track.lastRead.ValueKind(token) != dialect.ConstantValue
 }
 
 func (c *Case) renewalStoppedText() string {

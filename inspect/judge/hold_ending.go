@@ -3,6 +3,8 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect/dialect"
@@ -36,7 +38,8 @@ func (l *Lock) InLeak() bool {
 // trackEnding records the holds that the events of this step have ended.
 func (c *Case) trackEnding(events []Event) {
 	tr := c.track
-	if !tr.holder.held || tr.identity.Is != dialect.Lock {
+	isPossible := tr.identity.Is == dialect.Perhaps && c.Store == dialect.Redis
+	if !tr.holder.held || tr.identity.Is != dialect.Lock && !isPossible {
 		return
 	}
 	if c.steps == 0 || c.isRowLock() {
@@ -55,42 +58,58 @@ func (c *Case) trackEnding(events []Event) {
 		switch {
 		case isEnd && !e.EndsSplit():
 			c.recordEnding(e)
-		case isEarlyRenewal && c.wasRenewed() && !c.extract:
+		case isEarlyRenewal && !isPossible && c.wasRenewed() && !c.extract:
 			c.Holds.Note(c.id.Key, holds.Upkeep, c.now)
 			c.Holds.NoteRenewal(c.id.Key)
 		}
 	}
 }
 
-// wasRenewed reports whether the holder has extended its TTL. A new TTL of a value that is not unique may be
+// wasRenewed reports whether the holder has extended its TTL. A new TTL of a value that is not random may be
 // another acquisition, unless the value names its holder and the TTL was set at a watchdog's pace.
 func (c *Case) wasRenewed() bool {
 	tr := c.track
-	if !tr.lastRead.Repeats(tr.holder.token) {
+	kind := tr.lastRead.ValueKind(tr.holder.token)
+	if kind == dialect.RandomValue {
 		return tr.renewals > 0
 	}
 	period := tr.renewalTimer.period()
-	return period > 0 && period < tr.fullTTL*2/3 && dialect.NamesHolder(tr.holder.token)
+	return period > 0 && period < tr.fullTTL*2/3 && kind == dialect.HolderValue
 }
 
-// storedConstant reports whether other holds may have the value of the one that has ended. A fraction or raw bytes are
-// a token if the key's earlier holds had other values.
+// storedOwnToken reports whether the value of the hold that has ended looks random, and no earlier hold is known to
+// have had it, as the holds of one worker or for one digest have.
+func (c *Case) storedOwnToken() bool {
+	tr := c.track
+	if !tr.lastRead.Repeats(tr.holder.token) {
+		return true
+	}
+	if !tr.lastRead.LooksRandom(tr.holder.token) {
+		return false
+	}
+	return !slices.Contains(c.earlierTokens(), trace.TokenHash(tr.holder.token))
+}
+
+// storedConstant reports whether other holds may have the value of the one that has ended. Flags store numbers and raw
+// bytes too, so those are a token only if the key's earlier holds had other values.
 func (c *Case) storedConstant() bool {
 	token := c.track.holder.token
-	repeats := c.track.lastRead.Repeats(token)
-	if !repeats || !dialect.IsRandomFraction(token) && !dialect.IsRawBytes(token) {
-		return repeats
+	if !c.track.lastRead.Repeats(token) {
+		return false
 	}
-	hash := trace.TokenHash(token)
-	differs := false
+	isNumber := strings.Trim(token, "-0123456789") == "" || dialect.IsRandomFraction(token)
+	needsOthers := isNumber || dialect.IsRawBytes(token)
+	return !c.storedOwnToken() || needsOthers && len(c.earlierTokens()) == 0
+}
+
+// earlierTokens has the hashes of the key's holds that had ended when the tracked one was first seen.
+func (c *Case) earlierTokens() (hashes []string) {
 	for _, h := range c.Holds.History(c.id.Key) {
-		isEarlier := h.TokenHash != "" && h.Ended() && !h.End.After(c.track.firstSeen().Time())
-		if isEarlier && h.TokenHash == hash {
-			return true
+		if h.TokenHash != "" && h.Ended() && !h.End.After(c.track.firstSeen().Time()) {
+			hashes = append(hashes, h.TokenHash)
 		}
-		differs = differs || isEarlier
 	}
-	return !differs
+	return hashes
 }
 
 // recordEnding makes the observation of the hold that an event ends.
@@ -130,7 +149,11 @@ func (c *Case) recordEnding(event *Event) {
 	}
 	h.New = h.New || c.beganWithReportedWrite(&h)
 	c.reviewHang(&h)
-	c.endedHold = c.record(c.id.Key, h)
+	if tr.identity.Is == dialect.Lock {
+		c.endedHold = c.record(c.id.Key, h)
+	} else if !c.extract {
+		c.Holds.PolledPossible(c.id.Key, h, c.now, c.interval)
+	}
 }
 
 // beganWithReportedWrite reports whether a released hold began with the write by which its key was found. Until the

@@ -216,7 +216,7 @@ func (l *Lock) running(d holds.Demand, now time.Time) holds.Running {
 func (l *Lock) hasConstantValue() bool {
 	for i := range l.Copies {
 		c := &l.Copies[i]
-		if c.Answer == AnswerHeld && c.read.Repeats(c.Token) {
+		if c.Answer == AnswerHeld && !c.read.LooksRandom(c.Token) {
 			return true
 		}
 	}

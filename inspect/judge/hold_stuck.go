@@ -63,7 +63,7 @@ func (c *Case) fillObserved() {
 }
 
 // tracedStart is a time at which the present hold had not begun according to a trace, or zero. A trace
-// may take a failed attempt for an acquisition, which the proven age of a unique token refutes.
+// may take a failed attempt for an acquisition, which the age of a random token refutes.
 func (c *Case) tracedStart(present *holds.Hold) (at time.Time) {
 	token := c.track.tracked.token
 	since := c.lock.HeldSince
@@ -72,7 +72,7 @@ func (c *Case) tracedStart(present *holds.Hold) (at time.Time) {
 	} else if present.Start.IsZero() {
 		at = c.Holds.NotBefore(c.id.Key, func() string { return trace.TokenHash(token) })
 	}
-	if !since.IsZero() && at.Sub(since) > holds.PollDelay && !c.track.lastRead.Repeats(token) {
+	if !since.IsZero() && at.Sub(since) > holds.PollDelay && c.track.lastRead.LooksRandom(token) {
 		return time.Time{}
 	}
 	return at
@@ -85,7 +85,7 @@ func (c *Case) isPresentHold(h *holds.Hold) bool {
 	if l.State != Held || tr.tracked.tokenUnknown || h.TokenHash != trace.TokenHash(tr.tracked.token) {
 		return false
 	}
-	if !tr.lastRead.Repeats(tr.tracked.token) {
+	if tr.lastRead.LooksRandom(tr.tracked.token) {
 		return true
 	}
 	began := tr.start[pollWithout].Time()

@@ -44,7 +44,7 @@ func (c *Case) fill() {
 
 	l.attemptedInQuarantine = c.isAttemptInQuarantine()
 	l.Flags = c.flagPossibleLock(c.confirmedFlags(c.flags()))
-	l.byGlob = c.track.identity.Why == dialect.ByGlob
+	l.byGlob = c.track.identity.Why == dialect.ByGlob || c.isConfirmedByUse()
 	l.declared = c.Libraries != nil && dialect.MatchesAny(c.Libraries.Locks, c.id.Key)
 	l.isolated = l.Has(Perhaps) && c.Libraries.IsIsolated(c.id.Key)
 	l.onlyIsolated = c.track.identity.Why == dialect.OnlyIsolated

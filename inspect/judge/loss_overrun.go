@@ -55,7 +55,7 @@ func (c *Case) trackExpiry(events []Event) {
 				token:  before.token,
 				who:    c.holderLabel(before),
 				at:     c.track.expiry.At,
-				unique: !c.track.lastRead.Repeats(before.token),
+				unique: c.storedOwnToken(),
 				unseen: e.Why().Has(CauseMaybeRenewed),
 				record: c.endedHold,
 			}
@@ -155,7 +155,7 @@ func (c *Case) seenUntilExpiry() bool {
 // mayHaveExpiredFirst reports whether a TTL that was reset may have expired first, so that the same value is
 // another client's. A polling client reacquires the key before any read finds it missing.
 func (c *Case) mayHaveExpiredFirst(h holder) bool {
-	return c.track.lastRead.Repeats(h.token) && c.ranToExpiry()
+	return c.track.lastRead.Repeats(h.token) && c.ranToExpiry() && !c.storedOwnToken()
 }
 
 // Counted records a node's counts of evicted and expired keys, and its last flush.

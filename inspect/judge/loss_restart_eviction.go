@@ -49,9 +49,9 @@ type lostHold struct {
 	perNode []string
 }
 
-// hasOneWriter reports whether a token identifies its holder: it is unique, or only one thread writes it.
+// hasOneWriter reports whether a token identifies its holder: it is random, or only one thread writes it.
 func hasOneWriter(r *evidence.Reading, token string) bool {
-	return !r.Repeats(token) || r.Thread(token) != ""
+	return r.LooksRandom(token) || r.Thread(token) != ""
 }
 
 // holder returns the holder to look for on the nodes. It is not held if other holders write the same token.

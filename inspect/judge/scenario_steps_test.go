@@ -28,6 +28,7 @@ type stage struct {
 	ruling Ruling // of the last step
 
 	interval time.Duration // a second if zero
+	key      string        // lock:x if empty
 }
 
 // says is what one node says in one step; nil is a node that is silent.
@@ -85,7 +86,7 @@ func (s *stage) after(d time.Duration, answers ...says) (Lock, []EventKind) {
 	}
 	before := s.track.eventLog.events
 	s.track.Begin(s.now, cmp.Or(s.interval, time.Second))
-	r := s.track.Step(s.lock, ID{Key: "lock:x"}, ballots)
+	r := s.track.Step(s.lock, ID{Key: cmp.Or(s.key, "lock:x")}, ballots)
 	s.ruling = r
 	if r.Over {
 		s.lock = &Track{}

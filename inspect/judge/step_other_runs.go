@@ -13,8 +13,8 @@ import (
 // is [Lock.HoldName]. The same token may belong to another hold, which shows in the expiry and in used, the key's
 // last access.
 type Memory interface {
-	// Since returns when an earlier run first saw a hold. own applies to a unique token, and word to a value that
-	// other holds may have too.
+	// Since returns when an earlier run first saw a hold. own applies to a random token, and word to any other
+	// value.
 	Since(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
 	// SeenSince is the part of Since that rests on no idle time, and that a new read confirms.
 	SeenSince(id ID, token string, read Sighting) time.Time
@@ -27,6 +27,8 @@ type Memory interface {
 	// YoungSince returns the [Lock.StartBound] that an earlier run had for a token. It is called for Redis locks
 	// that have no TTL or have a statement.
 	YoungSince(id ID, token string) time.Time
+	// HungAt returns the [Lock.HungAt] that an earlier run had for a token in Redis, if that is recent.
+	HungAt(id ID, token string) time.Time
 	// Reported returns what another machine has seen of a hold. That counts in each verdict, but not in [Lock.ProvenAge].
 	Reported(id ID, token string, ends evidence.Expiry, used time.Time) Report
 
@@ -56,6 +58,9 @@ func (NoMemory) RenewedBefore(ID, string, evidence.Expiry) (last time.Time, peri
 
 // YoungSince implements [Memory].
 func (NoMemory) YoungSince(ID, string) time.Time { return time.Time{} }
+
+// HungAt implements [Memory].
+func (NoMemory) HungAt(ID, string) time.Time { return time.Time{} }
 
 // Reported implements [Memory].
 func (NoMemory) Reported(ID, string, evidence.Expiry, time.Time) Report { return Report{} }

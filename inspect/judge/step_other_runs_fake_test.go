@@ -10,6 +10,7 @@ import (
 type fakeMemory struct {
 	NoMemory
 	own, word, young, renewed time.Time
+	hung                      time.Time
 	period                    time.Duration
 	groups                    Groups
 	// These two may depend on the stage's clock, and may be nil.
@@ -26,6 +27,7 @@ func (m *fakeMemory) RenewedBefore(ID, string, evidence.Expiry) (time.Time, time
 }
 
 func (m *fakeMemory) YoungSince(ID, string) time.Time { return m.young }
+func (m *fakeMemory) HungAt(ID, string) time.Time     { return m.hung }
 func (m *fakeMemory) Groups() Groups                  { return m.groups }
 
 func (m *fakeMemory) Reported(ID, string, evidence.Expiry, time.Time) Report {

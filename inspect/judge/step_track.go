@@ -220,13 +220,8 @@ func (c *Case) rememberTracked(s holder) {
 	tr := c.track
 	if s != tr.tracked {
 		c.startTracking(s)
-	} else if c.mayBeReacquired(s) && !c.renewedByHolder(s) {
-		tr.resetAge(c.now)
-	} else if c.gapMayHideNewHold(s) {
-		c.widenAge()
-	} else if c.isAttemptInQuarantine() { // its hold has not begun
-		tr.resetAge(c.now)
-		tr.start[pollWithout] = tr.firstSeen()
+	} else {
+		c.reviewAge(s)
 	}
 	if tr.samples == 0 || c.hasNewSample && tr.samples < math.MaxInt16 {
 		tr.samples++
@@ -259,6 +254,9 @@ func (c *Case) startTracking(s holder) {
 	tr.ttlDifferSamples = 0
 	tr.reset = false
 	tr.bareSince = 0
+	tr.rewrittenAt = 0
+	tr.hungAt = 0
+	tr.wasAwaited = false
 
 	tr.start[pollWithout] = evidence.MomentOf(c.notBefore(s))
 	if slices.ContainsFunc(tr.contention().otherHolders, func(h Hold) bool { return h.Token == s.token }) {

@@ -15,8 +15,9 @@ type details struct {
 	doubtReported    bool  // an event has reported that the holder may have lost its quorum
 	reset            bool  // the tracked holder's age was reset, see [openTrack.resetAge]
 	beganInGap       bool  // a gap in the polls hides the start of its hold
-	isYoungConstant  bool  // that hold has neither a unique value nor a TTL, and is too young to be a problem
+	isYoungConstant  bool  // that hold has neither a random value nor a TTL, and is too young to be a problem
 	reportedRenewal  bool  // the first renewal of the tracked holder is that of a [Report]
+	wasAwaited       bool  // the key is a possible lock, and a trace has seen clients wait for the tracked holder
 	ttlDifferSamples uint8 // consecutive samples in which the TTLs differed, up to minTTLDifferSamples
 
 	seenBeforeGaps time.Duration // how long the tracked value was seen before gaps restarted its age
@@ -37,6 +38,8 @@ type details struct {
 	beforeRenewal evidence.Moment // the last read without that renewal; zero if this run has not seen one
 	round         evidence.Moment // when the current or last renewal began
 	renewalTimer  renewalTimer
+	rewrittenAt   evidence.Moment // see [Case.limitProof]
+	hungAt        evidence.Moment // see [Lock.HungAt]
 }
 
 // openTrack is a Track with its details unpacked. close writes changes back.

@@ -9,13 +9,13 @@ import "time"
 // hang is a hold that was a problem while its holder still renewed it on time.
 type hang struct {
 	tokenHash string
-	// seen is when that was last so.
+	// seen is when the hold was last seen running.
 	seen time.Time
 	// connectedAt is when a trace last found the holder connected. It is zero if the holder has disconnected since.
 	connectedAt time.Time
 }
 
-// NoteHang takes a running hold that is a problem, and is renewed on time.
+// NoteHang takes a running hold that has been a problem while it was renewed on time.
 func (l *Log) NoteHang(key, tokenHash string, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

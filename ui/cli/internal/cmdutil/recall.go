@@ -9,7 +9,7 @@ import (
 
 // Some inspectors need only a part of what earlier runs have saved, or have a part of their own.
 
-// onlyAges recalls when a hold was first seen, and nothing else.
+// onlyAges recalls when a hold was first seen, and nothing else but its hang, which its read would otherwise erase.
 type onlyAges struct {
 	judge.NoMemory
 	of judge.Memory
@@ -18,6 +18,8 @@ type onlyAges struct {
 func (m onlyAges) Since(id inspect.ID, token string, ends inspect.Expiry, used time.Time) (own, word time.Time) {
 	return m.of.Since(id, token, ends, used)
 }
+
+func (m onlyAges) HungAt(id inspect.ID, token string) time.Time { return m.of.HungAt(id, token) }
 
 // withoutAccesses takes a key's last access for a client's, even if it was dlock's own read.
 type withoutAccesses struct{ judge.Memory }
