@@ -126,8 +126,8 @@ func TestLaterColumnsKeepTheirMeaning(t *testing.T) {
 		"1 1798555849610 1798555861229 0 1798555859625 0 0 0 0 0 0 0 0 0 1":       {since: since, last: last, sure: then},
 		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":     {since: since, last: last, sure: last, young: 1798555849214},
 		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 1798555849610 7": {since: since, last: last, sure: last, first: since, key: 7},
-		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 0 0 1798555849610 -3 1 350 later": {
-			since: since, last: last, sure: last, keptAccess: since, clock: -3, trip: 350,
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 0 0 1798555849610 -3 1 350 1798555859625 later": {
+			since: since, last: last, sure: last, keptAccess: since, clock: -3, trip: 350, hung: then,
 		},
 	} {
 		_, got, ok := parseEntry(line)
