@@ -75,7 +75,14 @@ func (f *Factory) KeyOrGlobArgs(c *cobra.Command, args []string) ([]string, erro
 	}
 	meant := append(typed.Globs(globs[:loose]), globs[loose:]...)
 	if !c.Flags().Changed("from") {
-		meant = f.unmaskGlobs(c.Context(), meant)
+		unmasked := f.unmaskGlobs(c.Context(), meant)
+		// Otherwise the masked name would be reported as a glob that no lock matches.
+		for i, glob := range globs {
+			if at := slices.Index(meant, glob); at >= 0 {
+				globs[i] = unmasked[at]
+			}
+		}
+		meant = unmasked
 	}
 	for _, d := range append([]*Factory{f}, f.Fleet...) {
 		d.Settings.TypedMatch = globs

@@ -38,11 +38,12 @@ func TestReadingCommandsFindALockByItsMaskedName(t *testing.T) {
 	t.Parallel()
 	s := siteOfTwoTenants(t)
 	name := dialect.MaskName(loggedLock)
-	for _, args := range [][]string{{"get", name}, {"get", name[len("lock:"):]}, {"ls", name, "-o", "keys"}} {
+	for _, args := range [][]string{{"get", name}, {"get", name[len("lock:"):]}, {"ls", name}, {"ls", name, "-o", "keys"}} {
 		e := s.Run(args...)
 		harness.WantCode(t, e, exit.OK)
 		harness.WantPhrases(t, e.Out, loggedLock)
 		harness.WantUnsaid(t, e, "acme")
+		harness.WantUnsaid(t, e, "no lock matches")
 	}
 	idle := s.Database(0).ObjectIdleTime(t.Context(), otherTenantsLock).Val()
 	if idle < time.Hour {
