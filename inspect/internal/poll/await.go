@@ -179,16 +179,36 @@ func (m *member) noteReply(now time.Time, err error) {
 }
 
 // discountLate leaves out the sample of a late voter unless another voter confirms it. Otherwise
-// each lock that has changed since its last reply would seem to have left a key there.
-func discountLate(voters []*member, ballots judge.Ballots) {
+// each lock that has changed since its last reply would seem to have left a key there. last may be nil.
+func discountLate(voters []*member, ballots judge.Ballots, last *judge.Lock) {
 	if len(voters) == 1 {
 		return
 	}
 	for n, m := range voters {
-		if m.late && !isConfirmed(ballots[n], voters, ballots) {
+		if m.late && !isConfirmed(ballots[n], voters, ballots) && !stillLacksHold(ballots[n], ballots, last) {
 			ballots[n].Answers = false
 		}
 	}
+}
+
+// stillLacksHold reports whether a late voter lacked a degraded hold that goes on. Its delay cures nothing, so the
+// lock stays degraded until that node replies or is down.
+func stillLacksHold(old *judge.Ballot, ballots judge.Ballots, last *judge.Lock) bool {
+	if last == nil || last.CopyVerdict() != judge.CopiesDegraded {
+		return false
+	}
+	holder, _ := last.Holder()
+	storesHold := func(b *judge.Ballot) bool {
+		_, isStored := b.Sample.Reading.Holder(holder.Token)
+		return isStored
+	}
+	votes := 0
+	for _, b := range ballots {
+		if b.Answers && storesHold(b) {
+			votes++
+		}
+	}
+	return old.Sampled && !storesHold(old) && votes >= last.Votes.Need
 }
 
 func isConfirmed(old *judge.Ballot, voters []*member, ballots judge.Ballots) bool {

@@ -77,6 +77,64 @@ func TestASlowNodeDoesNotDelayTheOthers(t *testing.T) {
 	}
 }
 
+// emptyServer has no keys. It hangs between two times.
+type emptyServer struct {
+	delayedServer
+	hangsFrom, wakesAt time.Time
+}
+
+func (s *emptyServer) Look(ctx context.Context, q store.Request) store.Report {
+	if !time.Now().Before(s.hangsFrom) {
+		if err := store.Sleep(ctx, max(0, time.Until(s.wakesAt))); err != nil {
+			return store.Report{Err: err}
+		}
+	}
+	return q.AnswerFrom(nil, when(time.Now()))
+}
+
+func TestALateReplyDoesNotCureADegradedHold(t *testing.T) {
+	const raceOver = 12 * time.Second
+	const hang, wake, end = 15 * time.Second, 19 * time.Second, 22 * time.Second
+	for name, c := range map[string]struct {
+		handover time.Duration
+		want     judge.StatusName // just before the node wakes
+	}{
+		"the hold goes on":       {time.Hour, judge.StatusDegraded},
+		"the lock changes hands": {hang + time.Second, judge.StatusHeld},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				start := time.Now()
+				layout := &store.Layout{Topology: evidence.Redlock, Servers: []store.Server{
+					&emptyServer{delayedServer{name: "n1"}, start.Add(hang), start.Add(wake)},
+					&delayedServer{name: "n2", handover: start.Add(c.handover)},
+					&delayedServer{name: "n3", handover: start.Add(c.handover)},
+				}}
+				ctx, stop := context.WithTimeout(t.Context(), end)
+				defer stop()
+				var whileLate judge.StatusName
+				_ = New(layout, Config{}, time.Now).Watch(ctx, func(s judge.Snapshot) {
+					elapsed := s.At.Sub(start)
+					if elapsed < raceOver {
+						return
+					}
+					l := lock(t, s, "lock:a")
+					status := l.Status().Name
+					if elapsed < c.handover && status != judge.StatusDegraded {
+						t.Errorf("after %v the lock is %s with %+v", elapsed, status, l.Votes)
+					}
+					if elapsed < wake {
+						whileLate = status
+					}
+				})
+				if whileLate != c.want {
+					t.Errorf("the lock is %s while n1 is late, want %s", whileLate, c.want)
+				}
+			})
+		})
+	}
+}
+
 type refusingServer struct{ delayedServer }
 
 func (*refusingServer) Look(context.Context, store.Request) store.Report {

@@ -32,7 +32,7 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 			t.sumParts(b, n, append([]string{k.key}, others...))
 		}
 	}
-	discountLate(voters, out)
+	discountLate(voters, out, k.lock)
 	return out
 }
 
