@@ -137,7 +137,9 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 			continue
 		}
 		for _, node := range lostInRestarts(l, s.assess(l).Age, started) {
-			lost[node]++
+			if !isHeldOnNodeOfSameAge(l, node, started) {
+				lost[node]++
+			}
 		}
 	}
 	for _, n := range s.Target.Nodes {
@@ -170,6 +172,14 @@ func lostInRestarts(l *inspect.Lock, age inspect.Age, started inspect.Starts) (n
 	}
 	slices.Sort(nodes)
 	return slices.Compact(nodes)
+}
+
+// isHeldOnNodeOfSameAge reports whether a node that started together with this one stores a held lock. The hold has
+// then probably begun after both starts, as in a new deployment whose nodes came up one by one.
+func isHeldOnNodeOfSameAge(l *inspect.Lock, node string, started inspect.Starts) bool {
+	return l.State == inspect.Held && slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
+		return c.Answer == inspect.AnswerHeld && !started.Precedes(c.Node, node) && !started.Precedes(node, c.Node)
+	})
 }
 
 // degradedLocks is "" if the answer is about one lock, and so has its votes.

@@ -83,6 +83,17 @@ func TestFaultyNodesAreNamed(t *testing.T) {
 			markStarted(s, "n3", time.Minute)
 			addWithoutN3(s, "lock:a", inspect.Assessment{Age: inspect.Age{Earliest: s.At.Add(-20 * time.Second)}})
 		}, ""},
+		"all started one by one": {func(s *diagnosistest.Scene) {
+			for i, n := range s.Target.Nodes {
+				markStarted(s, n.Name, time.Minute-time.Duration(i)*1500*time.Millisecond)
+			}
+			addWithoutN3(s, "lock:a", inspect.Assessment{})
+		}, "lock:a is DEGRADED"},
+		"another node restarted later with its data": {func(s *diagnosistest.Scene) {
+			markStarted(s, "n3", time.Minute)
+			markStarted(s, "n2", 12*time.Second)
+			addWithoutN3(s, "lock:a", inspect.Assessment{})
+		}, "n3 restarted 1m00s ago"},
 		"all started together": {func(s *diagnosistest.Scene) {
 			for _, n := range s.Target.Nodes {
 				markStarted(s, n.Name, time.Minute)
