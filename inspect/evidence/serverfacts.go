@@ -61,6 +61,7 @@ type Facts struct {
 	FlushedAfter     time.Time // the inspected database was last flushed between this reading
 	FlushedBy        time.Time // and this one
 	Paused           bool      // writes are paused; only Valkey reports that
+	LoadedNoKeys     bool      // it has found no key in a snapshot since its start; only Redis 7 and later report that
 	AOF              Maybe[bool]
 	AOFSize          Maybe[int64]
 	SaveFailed       bool

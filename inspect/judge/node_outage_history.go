@@ -32,9 +32,10 @@ type nodeHistory struct {
 	// noExpiry is the last period in which it expired no key.
 	noExpiry evidence.Maybe[period]
 
-	// boot is when its process started, and forgets says that it has no persistence.
-	boot    evidence.Maybe[time.Time]
-	forgets bool
+	// boot is when its process started.
+	boot evidence.Maybe[time.Time]
+	// startedEmpty says that none of its keys is older than boot, and hasAOF that a restart keeps its recent writes.
+	startedEmpty, hasAOF bool
 	// replacedData is the latest time at which it may have been flushed or have failed over.
 	replacedData time.Time
 	// marker is that of dlock's own clients. awaitsAdmission says that only one of those can end its quarantine.
@@ -106,7 +107,8 @@ func (h *nodeHistory) readServer(f *evidence.Facts) {
 	if !h.boot.Known || !f.Uptime.Known || boot.Sub(h.boot.Value).Abs() > startedTogether {
 		h.boot = evidence.Maybe[time.Time]{Value: boot, Known: f.Uptime.Known}
 	}
-	h.forgets = f.Forgets()
+	h.hasAOF = f.AOF.Value
+	h.startedEmpty = f.Forgets() || f.LoadedNoKeys && !h.hasAOF
 	h.marker = f.Marker
 	h.awaitsAdmission = (&ServerFacts{Facts: *f}).unadmitted()
 

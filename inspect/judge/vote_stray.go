@@ -117,8 +117,9 @@ func (c *Case) lossMayExplain(token string, wasReleased bool) bool {
 		isOlder := func(one Copy) bool { return one.isVoteFor(token) && l.mayPredate(&one, at) }
 		return at.After(recently) && slices.ContainsFunc(l.Copies, isOlder)
 	}
-	// A copy on a node with persistence may be older than that node's start.
-	outlastsStart := slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.stores(token) && !c.past(b).forgets })
+	// A copy that was loaded from disk is older than its node's start, and the other nodes' snapshots may lack it.
+	mayHaveLoadedIt := func(b *Ballot) bool { return b.stores(token) && !c.past(b).startedEmpty }
+	outlastsStart := slices.ContainsFunc(c.ballots, mayHaveLoadedIt)
 	restarted := c.startsSince(recently).MayHaveErased(l, token)
 
 	erased := countFunc(c.ballots, func(b *Ballot) bool {
@@ -130,7 +131,7 @@ func (c *Case) lossMayExplain(token string, wasReleased bool) bool {
 			return true
 		case wasReleased:
 			return false
-		case outlastsStart && past.forgets && mayHaveErased(past.boot.Value):
+		case outlastsStart && !past.hasAOF && mayHaveErased(past.boot.Value):
 			return true
 		}
 		return mayHaveErased(past.replacedData) || slices.Contains(restarted, b.Node.Name)

@@ -37,6 +37,14 @@ func TestOneReadCallsACopyStrayUnlessALossCanExplainItsVotes(t *testing.T) {
 		f.AOF = evidence.Known(false)
 		f.Save = evidence.Known("")
 	}
+	startedEmpty := func(f *evidence.Facts) {
+		restarted(f)
+		f.LoadedNoKeys = true
+	}
+	restartedWithAOF := func(f *evidence.Facts) {
+		restarted(f)
+		f.AOF = evidence.Known(true)
+	}
 	for name, c := range map[string]struct {
 		change func(*evidence.Facts)
 		nodes  []int
@@ -46,7 +54,9 @@ func TestOneReadCallsACopyStrayUnlessALossCanExplainItsVotes(t *testing.T) {
 		"too few restarts":       {restarted, []int{2}, StatusStray},
 		"enough restarts":        {restarted, []int{2, 3}, StatusPartial},
 		"restarts long ago":      {upFor(2 * time.Hour), []int{2, 3}, StatusStray},
-		"all started together":   {restarted, []int{1, 2, 3, 4, 5}, StatusStray},
+		"all started empty":      {startedEmpty, []int{1, 2, 3, 4, 5}, StatusStray},
+		"all loaded an AOF":      {restartedWithAOF, []int{1, 2, 3, 4, 5}, StatusStray},
+		"all loaded snapshots":   {restarted, []int{1, 2, 3, 4, 5}, StatusPartial},
 		"only its node persists": {onlyN1Persists, []int{2, 3, 4, 5}, StatusPartial},
 		"too few flushes":        {flushed, []int{2}, StatusStray},
 		"enough flushes":         {flushed, []int{2, 3}, StatusPartial},

@@ -164,6 +164,8 @@ func readInfoField(f *evidence.Facts, name, value string) {
 		f.Paused = value == "write" || value == "all"
 	case "aof_enabled":
 		f.AOF = evidence.Known(value != "0")
+	case "rdb_last_load_keys_loaded":
+		f.LoadedNoKeys = value == "0"
 	case "rdb_last_bgsave_status":
 		f.SaveFailed = value == "err"
 	case "aof_last_write_status":

@@ -66,6 +66,7 @@ func TestReadInfo(t *testing.T) {
 	var f evidence.Facts
 	readInfo(&f, "# Server\r\nredis_version:7.0.15\r\nrun_id:abc\r\nuptime_in_seconds:60\r\n"+
 		"used_memory:100\r\nmem_not_counted_for_evict:30\r\nmaxmemory:50\r\nmaxmemory_policy:allkeys-lru\r\nevicted_keys:4\r\n"+
+		"rdb_last_load_keys_loaded:0\r\n"+
 		"aof_enabled:0\r\nrdb_last_bgsave_status:err\r\naof_last_write_status:ok\r\nrole:slave\r\n"+
 		"connected_slaves:2\r\nmaster_replid:r1\r\nmin_slaves_good_slaves:1\r\n"+
 		"slave0:ip=10.0.0.2,port=6379,state=online,offset=42,lag=1\r\nslave1:ip=10.0.0.3,port=6379,state=online,offset=42,lag=7\r\n"+
@@ -73,7 +74,7 @@ func TestReadInfo(t *testing.T) {
 	if f.Version != "7.0.15" || f.RunID != "abc" || f.Uptime != evidence.Known(time.Minute) ||
 		f.UsedMemory != evidence.Known[int64](70) || f.MaxMemory != evidence.Known[int64](50) ||
 		f.Eviction != "allkeys-lru" || f.Evicted != evidence.Known[int64](4) ||
-		f.AOF != evidence.Known(false) || !f.SaveFailed || f.AppendFailed || f.Role != "replica" ||
+		f.AOF != evidence.Known(false) || !f.LoadedNoKeys || !f.SaveFailed || f.AppendFailed || f.Role != "replica" ||
 		f.Replicas != evidence.Known(2) || f.ReplID != "r1" || f.Good != evidence.Known(1) ||
 		f.Lag != evidence.Known(7*time.Second) || !f.Cluster || !f.Loading || !f.Behind {
 		t.Errorf("%+v", f)
