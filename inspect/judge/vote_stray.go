@@ -24,7 +24,8 @@ func (c *Case) isStray() bool {
 	if last != nil && !last.isRelease(shown) {
 		return false
 	}
-	return !c.isRenewedAfter(last) && !c.lossMayExplain(token, last != nil)
+	wasReleased := last != nil && c.lock.identifiesWriter(token)
+	return !c.isRenewedAfter(last) && !c.lossMayExplain(token, wasReleased)
 }
 
 // mayBeStray reports whether the lock has only copies without a quorum.
@@ -65,7 +66,12 @@ func (c *Case) hasUnsettledNode() bool {
 // WasReleasedBy reports whether the lock's history shows that the holder with this token has released it.
 func (l *Lock) WasReleasedBy(token string) bool {
 	last := lastEventOfHold(l.History, token)
-	return last != nil && last.isRelease(token)
+	return last != nil && last.isRelease(token) && l.identifiesWriter(token)
+}
+
+// identifiesWriter is false for a value that each hold writes again, whose release may be that of an earlier hold.
+func (l *Lock) identifiesWriter(token string) bool {
+	return !slices.ContainsFunc(l.Copies, func(c Copy) bool { return c.Stores(token) && !hasOneWriter(c.read, token) })
 }
 
 // lastEventOfHold returns the latest event which shows that a token has had a quorum, or nil.

@@ -177,3 +177,18 @@ func TestAFindingWithoutATimeKeepsTheStatusOfItsRecording(t *testing.T) {
 		}
 	}
 }
+
+func TestAReleaseRulesOutARestartOnlyForAUniqueToken(t *testing.T) {
+	for value, want := range map[string]StatusName{strayValue: StatusStray, "locked": StatusPartial} {
+		s := newStage(t, 5, Rules{})
+		s.report(upFor(48*time.Hour), 1, 2, 3, 4, 5)
+		stored := storedUntil(value, s.now.Add(time.Hour))
+		s.step(all(5, stored)...)
+		s.settle(onlyOnN1(stored))
+		s.report(upFor(0), 4, 5)
+		l := s.settle(onlyOnN1(stored))
+		if l.Status().Name != want || l.WasReleasedBy(value) != (want == StatusStray) {
+			t.Errorf("%s: %s, %v", value, l.Status(), l.History)
+		}
+	}
+}
