@@ -27,6 +27,8 @@ type quorumHistory struct {
 type endedQuorum struct {
 	token string
 	at    time.Time
+	// lacksRelease outlasts the lock's events, which those of other locks displace.
+	lacksRelease bool
 }
 
 type strayToken struct {
@@ -96,7 +98,7 @@ func (c *Case) trackQuorums() {
 
 	keepsQuorum := v.Holders > 0 && v.Tallies[0].Token == tr.holder.token
 	if tr.holder.held && !keepsQuorum && next.ended[0].token != tr.holder.token {
-		next.ended = [2]endedQuorum{{tr.holder.token, c.now}, next.ended[0]}
+		next.ended = [2]endedQuorum{{token: tr.holder.token, at: c.now}, next.ended[0]}
 	}
 	if tr.turnover.hot() { // lock_hot.go decides when the tokens of such a lock have lasted
 		next.ended[0].at = time.Time{}

@@ -21,11 +21,32 @@ func (c *Case) isStray() bool {
 	}
 	shown := c.shownToken(holder{held: true, token: token})
 	last := lastEventOfHold(slices.Concat(c.lock.History, c.pending[c.firstEvent:]), shown)
-	if last != nil && !last.isRelease(shown) {
+	if last != nil && !last.isRelease(shown) || c.track.quorums.lacksRelease(token) {
 		return false
 	}
 	wasReleased := last != nil && c.lock.identifiesWriter(token)
 	return !c.isRenewedAfter(last) && !c.lossMayExplain(token, wasReleased)
+}
+
+// trackRelease remembers how the last hold has lost its quorum.
+func (c *Case) trackRelease(events []Event) {
+	h := c.track.quorums
+	if len(events) == 0 || h == nil || h.ended[0].token == "" {
+		return
+	}
+	shown := c.shownToken(holder{held: true, token: h.ended[0].token})
+	last := lastEventOfHold(events, shown)
+	if last == nil {
+		return
+	}
+	next := *h
+	next.ended[0].lacksRelease = !last.isRelease(shown)
+	c.track.quorums = &next
+}
+
+func (h *quorumHistory) lacksRelease(token string) bool {
+	isUnreleased := func(e endedQuorum) bool { return e.token == token && e.lacksRelease }
+	return h != nil && slices.ContainsFunc(h.ended[:], isUnreleased)
 }
 
 // mayBeStray reports whether the lock has only copies without a quorum.

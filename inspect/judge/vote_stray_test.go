@@ -192,3 +192,19 @@ func TestAReleaseRulesOutARestartOnlyForAUniqueToken(t *testing.T) {
 		}
 	}
 }
+
+func TestACopyKeepsItsStatusWhenItsEventsAreDropped(t *testing.T) {
+	for want, othersTTL := range map[StatusName]time.Duration{StatusStray: time.Hour, StatusPartial: time.Second / 2} {
+		s := newStage(t, 5, Rules{})
+		s.report(upFor(48*time.Hour), 1, 2, 3, 4, 5)
+		stored := storedUntil(strayValue, s.now.Add(time.Hour))
+		other := has(strayValue, othersTTL)
+		s.step(stored, other, other, other, other)
+		s.settle(onlyOnN1(stored))
+		s.track.locks = newLockHistories(maxLockEvents)
+		l := s.settle(onlyOnN1(stored))
+		if l.Status().Name != want {
+			t.Errorf("got %s, want %s", l.Status(), want)
+		}
+	}
+}
