@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"time"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
@@ -106,4 +107,21 @@ func (c *Case) hasMarkedNode() bool {
 func (c *Case) votesDependOnNodes() bool {
 	l := c.lock
 	return c.mayBeStray() || l.Has(Degraded) && c.hasMarkedNode() && len(l.lacking()) > 0
+}
+
+// voteChecks schedules the steps of those locks. A few get one at each refresh. A restart can leave very many, which
+// then take turns.
+type voteChecks struct{ next time.Time }
+
+const (
+	betweenVoteChecks = time.Millisecond
+	latestVoteCheck   = time.Minute
+)
+
+// schedule returns the time for one lock's next step.
+func (v *voteChecks) schedule(now time.Time) time.Time {
+	due := timeorder.Later(now.Add(1), v.next)
+	due = timeorder.Earlier(due, now.Add(latestVoteCheck))
+	v.next = due.Add(betweenVoteChecks)
+	return due
 }

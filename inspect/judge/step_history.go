@@ -32,6 +32,7 @@ type History struct {
 	// a quarantine is the cause now.
 	noQuorumSince time.Time
 	quarantined   bool
+	voteChecks    voteChecks
 	notified      notified
 	// restored has the recent undos, by key.
 	restored map[string]restoration

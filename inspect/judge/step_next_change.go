@@ -34,7 +34,7 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 	}
 
 	if c.votesDependOnNodes() {
-		sooner(c.now.Add(1), false)
+		sooner(c.voteChecks.schedule(c.now), false)
 	}
 
 	switch {

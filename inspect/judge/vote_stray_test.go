@@ -208,3 +208,27 @@ func TestACopyKeepsItsStatusWhenItsEventsAreDropped(t *testing.T) {
 		}
 	}
 }
+
+func TestManyPartialLocksTakeTurnsAtTheirSteps(t *testing.T) {
+	for locks, wantDue := range map[int]int{10: 10, 3000: 1000} {
+		s := newStage(t, 5, Rules{})
+		s.report(upFor(48*time.Hour), 1, 2, 3, 4, 5)
+		replies := onlyOnN1(storedUntil(strayValue, s.now.Add(time.Hour)))
+		s.settle(replies)
+		s.now = s.now.Add(time.Second)
+		due := 0
+		for range locks {
+			s.after(0, replies...)
+			wait := s.ruling.Due.Sub(s.now)
+			if wait <= 0 || wait > latestVoteCheck {
+				t.Fatalf("the next step is in %v", wait)
+			}
+			if wait <= time.Second {
+				due++
+			}
+		}
+		if due != wantDue {
+			t.Errorf("%d of %d locks are due at the next refresh, want %d", due, locks, wantDue)
+		}
+	}
+}

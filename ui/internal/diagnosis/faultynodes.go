@@ -152,7 +152,7 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 // lostInRestarts lists the nodes whose restart can explain a lock's missing votes. Without a quorum, one of its tokens
 // must have had one with them: any other token is an attempt or a stray copy, whatever has restarted.
 func lostInRestarts(l *inspect.Lock, age inspect.Age, started inspect.Starts) (nodes []string) {
-	if !l.Sure() || l.Hot() {
+	if len(started) == 0 || !l.Sure() || l.Hot() {
 		return nil
 	}
 	if l.State == inspect.Held {
