@@ -88,3 +88,20 @@ func TestARestartIsNamedOnlyIfItCanExplainTheVotes(t *testing.T) {
 		})
 	}
 }
+
+func TestASplitNamesTheRestartsThatCompleteOneTokensQuorum(t *testing.T) {
+	for node, want := range map[string]string{"n3": "n3 restarted 1m00s ago, and lacks 1 lock", "n1": "!restarted"} {
+		scene := fiveNodeScene()
+		l := addMinority(scene, "lock:a", 1, inspect.CopiesSplit)
+		l.State = inspect.Split
+		l.Owners = []inspect.Owner{
+			{Token: "a", Votes: []string{"n1", "n2"}}, {Token: "b", Votes: []string{"n3"}},
+			{Token: "c", Votes: []string{"n4"}}, {Token: "d", Votes: []string{"n5"}},
+		}
+		for n, token := range "aabcd" {
+			l.Copies[n] = inspect.Copy{Node: l.Copies[n].Node, Answer: inspect.AnswerOther, Token: string(token), HasToken: true}
+		}
+		markStarted(scene, node, time.Minute)
+		wantIn(t, nodeWarnings(surveyOf(scene, time.Minute, asking("lock:a"))), want)
+	}
+}
