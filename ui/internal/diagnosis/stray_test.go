@@ -92,7 +92,7 @@ func TestARestartIsNamedOnlyIfItCanExplainTheVotes(t *testing.T) {
 func TestASplitNamesTheRestartsThatCompleteOneTokensQuorum(t *testing.T) {
 	for node, want := range map[string]string{"n3": "n3 restarted 1m00s ago, and lacks 1 lock", "n1": "!restarted"} {
 		scene := fiveNodeScene()
-		l := addMinority(scene, "lock:a", 1, inspect.CopiesSplit)
+		l := addMinority(scene, "lock:a", 1, inspect.CopiesPartial)
 		l.State = inspect.Split
 		l.Owners = []inspect.Owner{
 			{Token: "a", Votes: []string{"n1", "n2"}}, {Token: "b", Votes: []string{"n3"}},

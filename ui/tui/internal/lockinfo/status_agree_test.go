@@ -201,6 +201,8 @@ func (l *plainLink) reply(q store.Request) (r store.Report, isHung bool) {
 	l.facts.At = now
 	l.facts.Role = "master"
 	l.facts.RunID = runID
+	l.facts.AOF = inspect.Known(false)
+	l.facts.Save = inspect.Known("")
 	l.facts.Uptime = inspect.Known(now.Sub(n.started).Truncate(time.Second))
 	r = q.AnswerFrom(samples, trip)
 	r.Facts = l.facts
