@@ -89,6 +89,8 @@ type hints struct {
 	// worst are the locks with the worst status, if that is a problem.
 	worst  sample
 	status inspect.Status
+	// hasStray says that a listed lock has no quorum, although that is no problem.
+	hasStray bool
 }
 
 // AddHints counts the status of n locks like l, and what is known about their waiters.
@@ -105,6 +107,7 @@ func (c *Census) AddHints(l *inspect.Lock, n int) {
 	}
 
 	if l.CopyVerdict() == inspect.CopiesStray { // it is not held, and keeps no client waiting
+		h.hasStray = true
 		return
 	}
 

@@ -89,7 +89,7 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 // impactOfMinority does not say that locking works, which depends on the clients.
 func impactOfMinority(c Census) Fact {
 	known := text.Safe("the listed locks have a quorum")
-	if c.Locks == 0 || c.hints.status.Problem() {
+	if c.Locks == 0 || c.hints.status.Problem() || c.hints.hasStray {
 		known = "the other nodes are a quorum"
 	}
 	return Fact{Label: "impact", Text: known + ", but " + ClientsMayWaitForAll, Short: known}
