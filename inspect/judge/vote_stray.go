@@ -21,10 +21,32 @@ func (c *Case) isStray() bool {
 	}
 	shown := c.shownToken(holder{held: true, token: token})
 	last := lastEventOfHold(slices.Concat(c.lock.History, c.pending[c.firstEvent:]), shown)
-	if last != nil && !last.isRelease(shown) {
+	if last != nil && !last.isRelease(shown) || c.track.quorums.lacksRelease(token) {
 		return false
 	}
-	return !c.isRenewedAfter(last) && !c.lossMayExplain(token, last != nil)
+	wasReleased := last != nil && c.lock.identifiesWriter(token)
+	return !c.isRenewedAfter(last) && !c.lossMayExplain(token, wasReleased)
+}
+
+// trackRelease remembers how the last hold has lost its quorum.
+func (c *Case) trackRelease(events []Event) {
+	h := c.track.quorums
+	if len(events) == 0 || h == nil || h.ended[0].token == "" {
+		return
+	}
+	shown := c.shownToken(holder{held: true, token: h.ended[0].token})
+	last := lastEventOfHold(events, shown)
+	if last == nil {
+		return
+	}
+	next := *h
+	next.ended[0].lacksRelease = !last.isRelease(shown)
+	c.track.quorums = &next
+}
+
+func (h *quorumHistory) lacksRelease(token string) bool {
+	isUnreleased := func(e endedQuorum) bool { return e.token == token && e.lacksRelease }
+	return h != nil && slices.ContainsFunc(h.ended[:], isUnreleased)
 }
 
 // mayBeStray reports whether the lock has only copies without a quorum.
@@ -65,7 +87,12 @@ func (c *Case) hasUnsettledNode() bool {
 // WasReleasedBy reports whether the lock's history shows that the holder with this token has released it.
 func (l *Lock) WasReleasedBy(token string) bool {
 	last := lastEventOfHold(l.History, token)
-	return last != nil && last.isRelease(token)
+	return last != nil && last.isRelease(token) && l.identifiesWriter(token)
+}
+
+// identifiesWriter is false for a value that each hold writes again, whose release may be that of an earlier hold.
+func (l *Lock) identifiesWriter(token string) bool {
+	return !slices.ContainsFunc(l.Copies, func(c Copy) bool { return c.Stores(token) && !hasOneWriter(c.read, token) })
 }
 
 // lastEventOfHold returns the latest event which shows that a token has had a quorum, or nil.
@@ -117,8 +144,9 @@ func (c *Case) lossMayExplain(token string, wasReleased bool) bool {
 		isOlder := func(one Copy) bool { return one.isVoteFor(token) && l.mayPredate(&one, at) }
 		return at.After(recently) && slices.ContainsFunc(l.Copies, isOlder)
 	}
-	// A copy on a node with persistence may be older than that node's start.
-	outlastsStart := slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.stores(token) && !c.past(b).forgets })
+	// A copy that was loaded from disk is older than its node's start, and the other nodes' snapshots may lack it.
+	mayHaveLoadedIt := func(b *Ballot) bool { return b.stores(token) && !c.past(b).startedEmpty }
+	outlastsStart := slices.ContainsFunc(c.ballots, mayHaveLoadedIt)
 	restarted := c.startsSince(recently).MayHaveErased(l, token)
 
 	erased := countFunc(c.ballots, func(b *Ballot) bool {
@@ -130,7 +158,7 @@ func (c *Case) lossMayExplain(token string, wasReleased bool) bool {
 			return true
 		case wasReleased:
 			return false
-		case outlastsStart && past.forgets && mayHaveErased(past.boot.Value):
+		case outlastsStart && !past.hasAOF && mayHaveErased(past.boot.Value):
 			return true
 		}
 		return mayHaveErased(past.replacedData) || slices.Contains(restarted, b.Node.Name)

@@ -37,6 +37,14 @@ func TestOneReadCallsACopyStrayUnlessALossCanExplainItsVotes(t *testing.T) {
 		f.AOF = evidence.Known(false)
 		f.Save = evidence.Known("")
 	}
+	startedEmpty := func(f *evidence.Facts) {
+		restarted(f)
+		f.LoadedNoKeys = true
+	}
+	restartedWithAOF := func(f *evidence.Facts) {
+		restarted(f)
+		f.AOF = evidence.Known(true)
+	}
 	for name, c := range map[string]struct {
 		change func(*evidence.Facts)
 		nodes  []int
@@ -46,7 +54,9 @@ func TestOneReadCallsACopyStrayUnlessALossCanExplainItsVotes(t *testing.T) {
 		"too few restarts":       {restarted, []int{2}, StatusStray},
 		"enough restarts":        {restarted, []int{2, 3}, StatusPartial},
 		"restarts long ago":      {upFor(2 * time.Hour), []int{2, 3}, StatusStray},
-		"all started together":   {restarted, []int{1, 2, 3, 4, 5}, StatusStray},
+		"all started empty":      {startedEmpty, []int{1, 2, 3, 4, 5}, StatusStray},
+		"all loaded an AOF":      {restartedWithAOF, []int{1, 2, 3, 4, 5}, StatusStray},
+		"all loaded snapshots":   {restarted, []int{1, 2, 3, 4, 5}, StatusPartial},
 		"only its node persists": {onlyN1Persists, []int{2, 3, 4, 5}, StatusPartial},
 		"too few flushes":        {flushed, []int{2}, StatusStray},
 		"enough flushes":         {flushed, []int{2, 3}, StatusPartial},
@@ -164,6 +174,61 @@ func TestAFindingWithoutATimeKeepsTheStatusOfItsRecording(t *testing.T) {
 	} {
 		if l.Status().Name != want {
 			t.Errorf("got %s, want %s", l.Status(), want)
+		}
+	}
+}
+
+func TestAReleaseRulesOutARestartOnlyForAUniqueToken(t *testing.T) {
+	for value, want := range map[string]StatusName{strayValue: StatusStray, "locked": StatusPartial} {
+		s := newStage(t, 5, Rules{})
+		s.report(upFor(48*time.Hour), 1, 2, 3, 4, 5)
+		stored := storedUntil(value, s.now.Add(time.Hour))
+		s.step(all(5, stored)...)
+		s.settle(onlyOnN1(stored))
+		s.report(upFor(0), 4, 5)
+		l := s.settle(onlyOnN1(stored))
+		if l.Status().Name != want || l.WasReleasedBy(value) != (want == StatusStray) {
+			t.Errorf("%s: %s, %v", value, l.Status(), l.History)
+		}
+	}
+}
+
+func TestACopyKeepsItsStatusWhenItsEventsAreDropped(t *testing.T) {
+	for want, othersTTL := range map[StatusName]time.Duration{StatusStray: time.Hour, StatusPartial: time.Second / 2} {
+		s := newStage(t, 5, Rules{})
+		s.report(upFor(48*time.Hour), 1, 2, 3, 4, 5)
+		stored := storedUntil(strayValue, s.now.Add(time.Hour))
+		other := has(strayValue, othersTTL)
+		s.step(stored, other, other, other, other)
+		s.settle(onlyOnN1(stored))
+		s.track.locks = newLockHistories(maxLockEvents)
+		l := s.settle(onlyOnN1(stored))
+		if l.Status().Name != want {
+			t.Errorf("got %s, want %s", l.Status(), want)
+		}
+	}
+}
+
+func TestManyPartialLocksTakeTurnsAtTheirSteps(t *testing.T) {
+	for locks, wantDue := range map[int]int{10: 10, 3000: 1000} {
+		s := newStage(t, 5, Rules{})
+		s.report(upFor(48*time.Hour), 1, 2, 3, 4, 5)
+		replies := onlyOnN1(storedUntil(strayValue, s.now.Add(time.Hour)))
+		s.settle(replies)
+		s.now = s.now.Add(time.Second)
+		due := 0
+		for range locks {
+			s.after(0, replies...)
+			wait := s.ruling.Due.Sub(s.now)
+			if wait <= 0 || wait > latestVoteCheck {
+				t.Fatalf("the next step is in %v", wait)
+			}
+			if wait <= time.Second {
+				due++
+			}
+		}
+		if due != wantDue {
+			t.Errorf("%d of %d locks are due at the next refresh, want %d", due, locks, wantDue)
 		}
 	}
 }
