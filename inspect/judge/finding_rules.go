@@ -63,9 +63,9 @@ var rules = []rule{
 		say(polledText), say(seeProgress)},
 	{evidence.FindingLikelyWaiters, Low, (*Case).polled, say(polledText), say(seeProgress)},
 	{evidence.FindingRenewing, Low, (*Case).renewsLikeALeader, say("It is renewed on time, as the lock of a leader is."),
-		say("No action needed for a leader. Otherwise check that the holder is making progress.")},
+		say("That is normal for a leader. Otherwise check that the holder is making progress.")},
 	{evidence.FindingUsuallyExpires, Low, (*Case).usuallyExpires, (*Case).usuallyExpiresText,
-		say("No action needed: the key's age does not mean that work is running.")},
+		say("That is harmless: the key's age does not mean that work is running.")},
 	{evidence.FindingStuck, Low, (*Case).renewsLikeALeader, (*Case).stuckText, (*Case).stuckAdvice},
 	{evidence.FindingStuck, Medium, (*Case).isStuckByDefault, (*Case).stuckText, (*Case).stuckAdvice},
 	{evidence.FindingDegraded, Medium, flagged(Degraded), (*Case).degradedText, (*Case).degradedAdvice},
@@ -125,7 +125,7 @@ var rules = []rule{
 
 	// Peculiarities of its library.
 	{evidence.FindingLingers, Low, (*Case).isRunMarker, (*Case).runMarkerText,
-		say("No action needed: the next run uses a different key.")},
+		say("That is harmless: the next run uses a different key.")},
 	{evidence.FindingLingers, Low, func(c *Case) bool { return c.lock.Habits.Lingers && c.held() },
 		ofLibrary("%s keeps the key after the work is done, by design."),
 		say("The key's presence does not mean that work is running.")},

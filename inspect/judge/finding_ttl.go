@@ -55,7 +55,7 @@ func (c *Case) noTTLByDesignAdvice() string {
 
 const (
 	neverExpires          = "The lock has no TTL and never expires."
-	youngWithoutTTLAdvice = "No action needed now. If the library can set a TTL, set one that is longer than the work."
+	youngWithoutTTLAdvice = "That is harmless so far. If the library can set a TTL, set one that is longer than the work."
 )
 
 func (c *Case) noExpiryText() string {
