@@ -155,7 +155,7 @@ func hasOnlyShortPlainWords(text string) bool {
 
 // ownWords are the words of dlock's own findings and advice that are not plain.
 var ownWords = []string{
-	"<1ms", "<1s", "-lrm", "auto_renewal=True", "once['timeout']",
+	"<1ms", "<1s", "auto_renewal=True", "once['timeout']",
 	"redis+cluster://HOST1,HOST2", "zk://user:password@host", "zk://user:password@host/path", "zk://host/locks",
 	"performance_schema=ON", "performance_schema_instrument='wait/lock/metadata/sql/mdl=ON",
 }

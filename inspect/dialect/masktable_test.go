@@ -34,6 +34,7 @@ var ordinaryNames = []string{
 	"lock:report:2027-01-08T13:27:23+00:00", "lock:report:20270108T132723Z", "lock:slot:1790000000123",
 	"lock:monthlycustomerinvoiceexport2027eu", "lock:ImportJob/api-5d8f7c9b6d-x2k4p", "lock:host:10.0.0.7:6379",
 	"lock:file:/var/spool/in/a.csv", "lock:shard[3]", "lock:stock|berlin,7",
+	"lock:sync --tenant acme", "lock:rsync -av -t acme", "lock:dbExportCSVToSFTPJob", "lock:CopyObjectToAWSS3Job",
 }
 
 var ordinaryHolders = []string{
@@ -67,6 +68,7 @@ var (
 		"lock:cart:«JBSWY3DPEHPK3PXPKRSXG5CTMVRXEZLU»", "lock:pay:sk_live_«51Hx9aB3kLmN0pQrStUv»",
 		"lock:hook:«QxKrtLmGvnPHksTRwzMbq»", "lock:session:«" + recordUUID + "»", "PHPREDIS_SESSION:«" + phpSessionID + "»_LOCK",
 		"lock:reset_password:«" + hexSessionID + "»:mail", "lock:\xff«Plum»",
+		"lock:curl -u etl:«Plum» example.com", "lock:push --api-key «Plum»", "lock:hook:«YUFCKagjUTSDwooN»",
 	}
 	secretValues = []string{
 		"mysqldump -h db -uroot -p«S3cr3t#Pw9» shop", "curl -u etl:«Plum» example.com", "-p«S3cr3t#Pw9»",

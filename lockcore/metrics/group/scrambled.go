@@ -48,14 +48,16 @@ func Scrambled(s string) bool {
 
 var (
 	// camelCase matches a series of words, each of which may follow an acronym or a number.
-	camelCase = lazily(`^[a-z]*(([A-Z]{2,6}\d{0,3}|[A-Z]?\d{1,4}|[A-Z]$)?` +
+	camelCase = lazily(`^([a-z]{3,}|db|[a-z]\d|[a-z]*[-_/][a-z]*)?(([A-Z]{2,6}\d{0,3}|[A-Z]?\d{1,4}|[A-Z]$)?` +
 		`([AEIOUS][a-z]{2,}|[A-Z][aehilorwuy][a-z]+|To|Of|In|On|By|As|At|Is|Id|Db|Up|[-_/][a-z]*|$))+$`)
 	casedWord = lazily(`[A-Za-z][a-z]{2,}`)
+	// oddPair matches two letters that hardly any word has in a row.
+	oddPair = lazily(`[Qq][a-km-tv-z]|[JVZjvz][b-df-hj-np-twx]|[b-df-hj-mp-sv-y][xz]|[Xx][bdfgj-nq-sv-z]|[Yyi]y|uu|[iu][hw]`)
 )
 
 // IsCamelCase reports a name of words and acronyms, such as ImportCSVFromSFTP, whose changes of case can pass for random.
 func IsCamelCase(name string) bool {
-	if !strings.ContainsFunc(name, unicode.IsUpper) || !camelCase().MatchString(name) {
+	if !strings.ContainsFunc(name, unicode.IsUpper) || !camelCase().MatchString(name) || oddPair().MatchString(name) {
 		return false
 	}
 	inWords := 0
