@@ -13,6 +13,8 @@ type Failure struct {
 	Unconnected bool
 	// InTunnel is set if a tunnel to the server could not be opened.
 	InTunnel bool
+	// RejectsLogin is set if the server wants another user or password.
+	RejectsLogin bool
 }
 
 // Cause is a kind of [Failure].

@@ -206,6 +206,7 @@ func serverFailure(e *driver.MySQLError) *evidence.Failure {
 	switch e.Number {
 	case loginDenied, loginDeniedNoPassword:
 		f.Cause = evidence.Denied
+		f.RejectsLogin = true
 		f.Text = e.Message + "; set DLOCK_PASSWORD, or add --askpass"
 	case secureTransportOnly:
 		f.Cause = evidence.Denied

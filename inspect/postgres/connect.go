@@ -368,6 +368,7 @@ func serverFailure(e *pgconn.PgError) *evidence.Failure {
 	switch e.Code {
 	case "28P01":
 		f.Cause = evidence.Denied
+		f.RejectsLogin = true
 		f.Text = e.Message + "; set DLOCK_PASSWORD, or add --askpass"
 	case "28000", "42501", "3D000": // no such user, not permitted, no such database
 		f.Cause = evidence.Denied

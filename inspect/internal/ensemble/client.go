@@ -55,6 +55,7 @@ func Forbidden(err error) bool { return consensus.KindOf(err) == node.Forbidden 
 func Failure(err error) *evidence.Failure {
 	f := &evidence.Failure{Cause: evidence.OtherCause, Text: err.Error()}
 	_, f.Unsent = errors.AsType[*node.StageError](err)
+	f.RejectsLogin = consensus.KindOf(err) == node.Unauthorized
 	switch consensus.KindOf(err) {
 	case node.Unreachable:
 		f.Cause = evidence.Unreachable

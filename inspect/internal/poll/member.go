@@ -168,6 +168,7 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	}
 	in.become(m, state, f.Text, now)
 	m.status.RepliesLate = f.Cause == evidence.TimedOut && !f.Unconnected
+	m.status.RejectsLogin = f.RejectsLogin
 }
 
 const (
@@ -206,6 +207,7 @@ func (in *inspection) become(m *member, state judge.NodeState, why string, now t
 	since := m.status.Since
 	m.status.Error = why
 	m.status.RepliesLate = false
+	m.status.RejectsLogin = false
 	if state == old {
 		return
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 	"strings"
 
 	"dlock/lockcore/node"
@@ -30,19 +29,14 @@ type passwordSource struct {
 // since it may belong to the password.
 type SpacedPasswords struct{ server, sentinel string }
 
-// Explain adds the likely cause to a node's error that is about a wrong password.
-func (p SpacedPasswords) Explain(nodeError string) string {
-	file := p.server
-	if strings.Contains(nodeError, "sentinel lookup") {
-		file = p.sentinel
+// Hint returns what to append to the error of a node that has rejected the login, or "".
+func (p SpacedPasswords) Hint() (hint string) {
+	for _, file := range []string{p.server, p.sentinel} {
+		if file != "" {
+			hint += "; the password in " + file + " ends with a space"
+		}
 	}
-	// Redis and etcd, PostgreSQL, and MySQL.
-	rejections := []string{"wrong password", "password authentication failed", "using password: YES"}
-	isRejection := slices.ContainsFunc(rejections, func(words string) bool { return strings.Contains(nodeError, words) })
-	if file == "" || !isRejection {
-		return nodeError
-	}
-	return nodeError + "; the password in " + file + " ends with a space"
+	return hint
 }
 
 // resolvePasswords reads the passwords that no URL has.

@@ -126,7 +126,8 @@ var globQuoter = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
 
 // presenting redacts and mutes what an inspector returns.
 func (f *Factory) presenting(in Inspector) Inspector {
-	return f.muting(&redactingInspector{Inspector: in, redactor: f.redactor(), spaced: f.Settings.Spaced, debug: f.Debug})
+	hint := f.Settings.Spaced.Hint()
+	return f.muting(&redactingInspector{Inspector: in, redactor: f.redactor(), loginHint: hint, debug: f.Debug})
 }
 
 // OpenDatabase returns a connection to another database of c's nodes. It does no I/O.

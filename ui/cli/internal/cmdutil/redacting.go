@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/internal/settings"
 	"dlock/ui/internal/text"
 )
 
@@ -15,8 +14,9 @@ import (
 type redactingInspector struct {
 	Inspector
 	redactor redactor
-	spaced   settings.SpacedPasswords
-	debug    *slog.Logger
+	// loginHint follows the error of a node that rejects the login.
+	loginHint string
+	debug     *slog.Logger
 }
 
 func (g *redactingInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
@@ -66,13 +66,15 @@ func (g *redactingInspector) redactAndLog(what string, s inspect.Snapshot, err e
 
 // explainLogins points to a password's file if that is the likely cause of a node's error.
 func (g *redactingInspector) explainLogins(s inspect.Snapshot) inspect.Snapshot {
-	if g.spaced == (settings.SpacedPasswords{}) {
+	if g.loginHint == "" {
 		return s
 	}
 	s.Target.Nodes = slices.Clone(s.Target.Nodes)
 	for i := range s.Target.Nodes {
 		n := &s.Target.Nodes[i]
-		n.Error = g.spaced.Explain(n.Error)
+		if n.RejectsLogin {
+			n.Error += g.loginHint
+		}
 	}
 	return s
 }

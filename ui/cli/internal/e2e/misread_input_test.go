@@ -42,3 +42,13 @@ func TestTheEndOfAPasswordFile(t *testing.T) {
 		harness.WantPhrases(t, e.Out+e.Err, "DLOCK_PASSWORD_FILE ends with a space")
 	}
 }
+
+func TestASpaceThatBelongsToThePasswordIsNotBlamed(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Do([]int{1}, "ACL", "SETUSER", "oncall", "on", ">example-password ", "~*", "+@all", "-scan", "-keys")
+	env := []string{"DLOCK_PASSWORD_FILE=" + harness.WriteConfig(t, "example-password \n")}
+	e := runWithEnv(s, env, "ls", "--user", "oncall")
+	harness.WantPhrases(t, e.Out+e.Err, "NOPERM")
+	harness.WantUnsaid(t, e, "ends with a space")
+}

@@ -275,7 +275,7 @@ func (l *Locker) reasons(nodes []lockcore.NodeError) string {
 		clean := func(s string) string {
 			return string(text.CleanMax(cmdutil.WithOptionHint(l.secrets.Redact(s)), 500))
 		}
-		parts = append(parts, clean(strings.Join(names, ", "))+" "+clean(l.spaced.Explain(shared)))
+		parts = append(parts, clean(strings.Join(names, ", "))+" "+clean(shared))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -291,6 +291,9 @@ func (l *Locker) nameAndReason(n lockcore.NodeError) (name, reason string) {
 	}
 	if server != "" {
 		name += " (" + server + ")"
+	}
+	if node.Classify(n.Err) == node.Unauthorized {
+		reason += l.loginHint
 	}
 	return name, reason
 }

@@ -63,7 +63,7 @@ type Locker struct {
 	*lockcore.Locker
 	nodes      []*node.Node
 	secrets    node.Secrets
-	spaced     settings.SpacedPasswords
+	loginHint  string // follows the error of a node that rejects the login
 	prefix     string
 	repeated   []string // the options that a suggested command needs
 	forRelease []string // those of a suggested release
@@ -114,7 +114,7 @@ func openWith(f *cmdutil.Factory, s *settings.Settings, l Lease) (*Locker, error
 		Locker:       locker,
 		nodes:        nodes,
 		secrets:      f.Settings.Secrets(),
-		spaced:       f.Settings.Spaced,
+		loginHint:    f.Settings.Spaced.Hint(),
 		prefix:       f.Settings.Prefix(),
 		repeated:     f.Settings.Repeated(),
 		forRelease:   releaseOptions(f),
