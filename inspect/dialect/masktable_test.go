@@ -68,7 +68,7 @@ var (
 		"lock:cart:«JBSWY3DPEHPK3PXPKRSXG5CTMVRXEZLU»", "lock:pay:sk_live_«51Hx9aB3kLmN0pQrStUv»",
 		"lock:hook:«QxKrtLmGvnPHksTRwzMbq»", "lock:session:«" + recordUUID + "»", "PHPREDIS_SESSION:«" + phpSessionID + "»_LOCK",
 		"lock:reset_password:«" + hexSessionID + "»:mail", "lock:\xff«Plum»",
-		"lock:curl -u etl:«Plum» example.com", "lock:push --api-key «Plum»", "lock:hook:«YUFCKagjUTSDwooN»",
+		"lock:curl -u etl:«Plum» example.com", "lock:push --api-key «Plum»", "lock:hook:«uvUrnPQBUtfZKUds»",
 	}
 	secretValues = []string{
 		"mysqldump -h db -uroot -p«S3cr3t#Pw9» shop", "curl -u etl:«Plum» example.com", "-p«S3cr3t#Pw9»",
