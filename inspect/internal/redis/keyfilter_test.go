@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab"
 	"dlock/inspect/dialect"
 )
 
@@ -46,6 +47,32 @@ func TestAPassCountsOnlyTheSkippedKeysThatItFinds(t *testing.T) {
 		scan.filter.begin(began)
 		if _, err := new(probe).filterKeys(t.Context(), nil, &scan, names); err != nil || scan.filter.unread != len(names) {
 			t.Errorf("%q: %d skipped, %v", names, scan.filter.unread, err)
+		}
+	}
+}
+
+func TestAKeyThatWasSkippedAsDataIsNotTakenForNewWhenItIsReadAgain(t *testing.T) {
+	const skipped, other = "sync:crm:lock", "sync:erp:lock"
+	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
+	for _, key := range []string{skipped, other} {
+		if err := client.Set(t.Context(), key, "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", time.Minute).Err(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var scan scanState
+	scan.others.beginPass()
+	scan.Began = time.Now()
+	scan.filter.begin(scan.Began.Add(-2 * dataAge))
+	scan.filter.data.Add(skipped)
+	scan.filter.begin(scan.Began)
+
+	locks, err := p.filterKeys(t.Context(), new(cost), &scan, []string{skipped, other})
+	if err != nil || len(locks) != 2 {
+		t.Fatalf("%q, %v", locks, err)
+	}
+	for key, sample := range scan.filter.samples {
+		if sample.AbsentAt().IsZero() != (key == skipped) {
+			t.Errorf("%s was absent at %v", key, sample.AbsentAt())
 		}
 	}
 }
