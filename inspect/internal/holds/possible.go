@@ -62,6 +62,8 @@ func (l *Log) ConfirmGroup(key string) {
 	pattern := dialect.GroupOf(key)
 	for _, p := range l.possible[pattern] {
 		l.addPolled(p.key, p.hold, p.at, p.interval)
+		// The first record is dropped next, and that must not be the running hold that a trace has added meanwhile.
+		slices.SortStableFunc(l.find(p.key).records, func(a, b *Record) int { return a.hold().Start.Compare(b.hold().Start) })
 	}
 	delete(l.possible, pattern)
 }

@@ -31,3 +31,19 @@ func TestHoldsThatAreSetAsideAreBoundedAndCountOnce(t *testing.T) {
 		t.Errorf("the groups are %v", groups)
 	}
 }
+
+func TestHoldsThatWereSetAsideDoNotDisplaceTheRunningOne(t *testing.T) {
+	const key = "sync:crm:lock"
+	var log Log
+	for n := range 2 * MaxHistory {
+		h := parseHold(t, fmt.Sprintf("T%d %d..%d released", n, 10*n, 10*n+2))
+		log.PolledPossible(key, h, h.End, time.Second)
+	}
+	log.NewTrace().Observe(key, nil, parseHold(t, "A ~900.. @crm-1"), second(901))
+
+	log.ConfirmGroup(key)
+	running, found, _ := log.Traced(key)
+	if !found || running.Addr != "crm-1" {
+		t.Errorf("the running hold is %+v", running)
+	}
+}
