@@ -35,13 +35,19 @@ func play(s *server, c idiom, afterTick func(ticks int)) (ends timeline) {
 		}
 		ends = append(ends, ticks)
 	}
+	if c.staysStuck() {
+		s.wait(90 * time.Second) // so that the latest start sees enough of it
+	}
 	return ends
 }
 
-// cutVerdict is whether a lock bug was reported by an observation that ended at a tick.
+// staysStuck reports whether the end of a scene alone shows that its lock is stuck.
+func (c idiom) staysStuck() bool { return c.want == "stuck" && !c.needsHistory }
+
+// cutVerdict is what was reported by an observation that ended at a tick.
 type cutVerdict struct {
-	end    int
-	hasBug bool
+	end             int
+	hasBug, isStuck bool
 }
 
 func reportsBug(r *trace.Replay) bool {
@@ -54,18 +60,21 @@ func cutCaptures(t *testing.T, c idiom, start int) (all []cutVerdict) {
 	const endsPerScene = 12
 	s := newIdleServer(t, false, false)
 	var offsets []int
+	var times []time.Time
 	ends := play(s, c, func(int) {
 		s.command(address(99), "PING")
 		offsets = append(offsets, s.monitor.Len())
+		times = append(times, s.now)
 	})
 	output := s.monitor.String()
 	for end := len(offsets); end > start; end -= 1 + ends[0]/endsPerScene {
-		r := traceOfAllKeys(new(HoldLog))
+		log := new(HoldLog)
+		r := traceOfAllKeys(log)
 		capture := "OK\n" + strings.ReplaceAll(output[offsets[start-1]:offsets[end-1]], "+1", "1")
 		if _, err := r.ReadCapture(strings.NewReader(capture)); err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, cutVerdict{end, reportsBug(r)})
+		all = append(all, cutVerdict{end, reportsBug(r), len(StuckInCapture(log, times[end-1])) > 0})
 	}
 	slices.Reverse(all)
 	return all
@@ -82,7 +91,8 @@ func cutRun(t *testing.T, c idiom, start int) (all []cutVerdict) {
 			s.monitor.Reset()
 		}
 		if ticks > start {
-			all = append(all, cutVerdict{ticks, s.overrun || reportsBug(s.replay)})
+			_, isStuck := s.last.StuckFinding()
+			all = append(all, cutVerdict{ticks, s.overrun || reportsBug(s.replay), isStuck})
 		}
 	})
 	return all
@@ -111,17 +121,22 @@ func TestAVerdictDoesNotDependOnWhereItsSceneIsCut(t *testing.T) {
 
 // brokenLaw describes the first wrong one of the verdicts that have one start, or is "".
 func brokenLaw(c idiom, ends timeline, verdicts []cutVerdict) (broken string, end int) {
-	wasFound := false
+	var before cutVerdict
 	for _, seen := range verdicts {
 		switch {
 		case c.want != "overrun" && seen.hasBug:
 			return "a lock bug is reported", seen.end
-		case wasFound && !seen.hasBug:
+		case c.want != "stuck" && !c.needsHistory && seen.isStuck:
+			return "the lock is called stuck", seen.end
+		case before.hasBug && !seen.hasBug, c.want == "stuck" && before.isStuck && !seen.isStuck:
 			return "the finding is lost", seen.end
 		case c.want == "overrun" && seen.end >= ends[1] && !seen.hasBug:
 			return "the bug has recurred, and is not found", seen.end
 		}
-		wasFound = seen.hasBug
+		before = seen
+	}
+	if c.staysStuck() && !before.isStuck {
+		return "the lock stays stuck, and is not found", before.end
 	}
 	return "", 0
 }

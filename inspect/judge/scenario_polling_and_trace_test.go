@@ -297,6 +297,8 @@ type idiom struct {
 	traceOnly bool
 	// isFoundHeld says that the lock has foundToken from the start.
 	isFoundHeld bool
+	// needsHistory says that only its earlier holds show whether the last one is stuck.
+	needsHistory bool
 }
 
 const foundToken = "0b7c6f1b-e8aa-4c8e-9f0e-5d02c1f08a55"
@@ -344,7 +346,7 @@ func idiomsAndBugs() map[string]idiom {
 				s.wait(4 * time.Second)
 			}
 		}},
-		"jobs of a minute with a waiter": {run: func(s *server) {
+		"jobs of a minute with a waiter": {needsHistory: true, run: func(s *server) {
 			for range 4 {
 				token := uuid.NewString()
 				s.attempt(1, token, time.Hour)
@@ -391,7 +393,7 @@ func idiomsAndBugs() map[string]idiom {
 				previous = token
 			}
 		}},
-		"a dead holder after some jobs": {want: "stuck", run: func(s *server) {
+		"a dead holder after some jobs": {want: "stuck", needsHistory: true, run: func(s *server) {
 			s.jobs(3, "", time.Hour)
 			s.attempt(1, uuid.NewString(), time.Hour)
 			s.wait(50 * time.Second)
@@ -401,7 +403,7 @@ func idiomsAndBugs() map[string]idiom {
 			s.attempt(1, uuid.NewString(), 80*time.Second)
 			s.wait(50 * time.Second)
 		}},
-		"a hung holder that renews": {want: "stuck", run: func(s *server) {
+		"a hung holder that renews": {want: "stuck", needsHistory: true, run: func(s *server) {
 			s.jobs(3, "", ttl)
 			token := uuid.NewString()
 			s.attempt(1, token, ttl)
