@@ -354,6 +354,7 @@ func (c *Case) addRenewal(h holder) {
 	}
 
 	tr.renewals++
+	tr.wasExtended = tr.wasExtended || c.wasOnlyExtended(h)
 	tr.beforeRenewal = c.lastQuorumAt(h)
 	tr.lastRenewal = evidence.MomentOf(c.now)
 	tr.renewalTimer.add(c.now, c.polledInTime())

@@ -65,13 +65,13 @@ func (c *Case) trackEnding(events []Event) {
 	}
 }
 
-// wasRenewed reports whether the holder has extended its TTL. A new TTL of a value that is not random may be
-// another acquisition, unless the value names its holder and the TTL was set at a watchdog's pace.
+// wasRenewed reports whether the holder has extended its TTL. A new TTL of a value that may repeat can be another
+// acquisition, unless it came before the expiry. For a value that names its holder it also needs a watchdog's pace.
 func (c *Case) wasRenewed() bool {
 	tr := c.track
 	kind := tr.lastRead.ValueKind(tr.holder.token)
 	if kind == dialect.RandomValue {
-		return tr.renewals > 0
+		return tr.wasExtended || tr.renewals > 0 && !tr.lastRead.Repeats(tr.holder.token)
 	}
 	period := tr.renewalTimer.period()
 	return period > 0 && period < tr.fullTTL*2/3 && kind == dialect.HolderValue
@@ -96,6 +96,10 @@ func (c *Case) storedConstant() bool {
 	token := c.track.holder.token
 	if !c.track.lastRead.Repeats(token) {
 		return false
+	}
+	next, _ := c.verdict.holder()
+	if next == c.track.holder {
+		return true
 	}
 	isNumber := strings.Trim(token, "-0123456789") == "" || dialect.IsRandomFraction(token)
 	needsOthers := isNumber || dialect.IsRawBytes(token)

@@ -43,6 +43,12 @@ type expiredHold struct {
 	comparison string
 }
 
+// followedBy takes the value of the next hold. The same one shows that it was no token, however random it looks.
+func (h expiredHold) followedBy(token string) *expiredHold {
+	h.record.Constant = h.record.Constant || token == h.token
+	return &h
+}
+
 // trackExpiry records a hold that expired, and marks the event of an acquisition that follows soon after.
 func (c *Case) trackExpiry(events []Event) {
 	for i := range events {
@@ -55,7 +61,7 @@ func (c *Case) trackExpiry(events []Event) {
 				token:  before.token,
 				who:    c.holderLabel(before),
 				at:     c.track.expiry.At,
-				unique: c.storedOwnToken(),
+				unique: !c.track.lastRead.Repeats(before.token),
 				unseen: e.Why().Has(CauseMaybeRenewed),
 				record: c.endedHold,
 			}
@@ -72,7 +78,7 @@ func (c *Case) trackExpiry(events []Event) {
 		if !e.Hot() && anotherClient && c.now.Sub(s.expired.at) <= retakenWithin {
 			r := e.Why()
 			r.Cause |= CauseAfterExpiry
-			s.unexplained = s.expired
+			s.unexplained = s.expired.followedBy(next.token)
 			if c.explainExpiry(s, c.Holds.Group(c.id.Key)) {
 				r.Comparison = s.retaken.comparison
 			} else if !e.Retaken() {
@@ -155,7 +161,11 @@ func (c *Case) seenUntilExpiry() bool {
 // mayHaveExpiredFirst reports whether a TTL that was reset may have expired first, so that the same value is
 // another client's. A polling client reacquires the key before any read finds it missing.
 func (c *Case) mayHaveExpiredFirst(h holder) bool {
-	return c.track.lastRead.Repeats(h.token) && c.ranToExpiry() && !c.storedOwnToken()
+	if !c.track.lastRead.Repeats(h.token) || !c.ranToExpiry() {
+		return false
+	}
+	isLateRenewal := c.track.wasExtended && c.storedOwnToken()
+	return !isLateRenewal
 }
 
 // Counted records a node's counts of evicted and expired keys, and its last flush.

@@ -274,3 +274,44 @@ func TestAReleaseProvesNoMoreOfARandomValueThanOfAConstant(t *testing.T) {
 		}
 	}
 }
+
+func TestAThrottleThatStoresItsWorkersIDsRaisesNoAlarm(t *testing.T) {
+	for _, ticksPerPoll := range []int{1, 3, 7, 11} {
+		s := newServer(t, true, false)
+		ticks := 0
+		s.afterTick = func() {
+			ticks++
+			s.polls = ticks%ticksPerPoll == 0
+		}
+		for turn := range 8 {
+			id := []string{"ee7cc5d0efebfea7", "91b0f3c27d4e5a68"}[turn%2]
+			s.waiter = func() { s.attempt(1+turn%2, id, lifeTTL) }
+			s.wait(time.Duration(3+turn%3) * lifeTTL)
+			if s.overrun || s.last.Status().Problem() {
+				t.Fatalf("with %d ticks per poll, in turn %d: %v", ticksPerPoll, turn, s.last.Findings)
+			}
+		}
+	}
+}
+
+func TestADigestThatIsStoredAgainAfterItsExpiryCountsAsAConstant(t *testing.T) {
+	verdict := func(value string, jobs int, pause time.Duration) string {
+		s := newServer(t, true, false)
+		s.jobs(jobs, "", lifeTTL)
+		s.attempt(1, value, lifeTTL)
+		s.wait(lifeTTL - tick + pause)
+		s.waiter = func() { s.attempt(2, value, lifeTTL) }
+		s.wait(2 * time.Second)
+		return s.verdict()
+	}
+	for jobs, want := range map[int]string{1: "", 12: "overrun"} {
+		for _, pause := range []time.Duration{0, 2 * time.Second} {
+			for _, value := range []string{"1", "9e107d9d372bb682"} {
+				got := verdict(value, jobs, pause)
+				if got != want {
+					t.Errorf("%s after %d jobs, free for %v: %q, want %q", value, jobs, pause, got, want)
+				}
+			}
+		}
+	}
+}

@@ -17,6 +17,7 @@ type details struct {
 	beganInGap       bool  // a gap in the polls hides the start of its hold
 	isYoungConstant  bool  // that hold has neither a random value nor a TTL, and is too young to be a problem
 	reportedRenewal  bool  // the first renewal of the tracked holder is that of a [Report]
+	wasExtended      bool  // a read has shown one of its renewals before its TTL could expire
 	wasAwaited       bool  // the key is a possible lock, and a trace has seen clients wait for the tracked holder
 	ttlDifferSamples uint8 // consecutive samples in which the TTLs differed, up to minTTLDifferSamples
 

@@ -41,6 +41,7 @@ func (c *Case) reviewRenewal() {
 func (tr *openTrack) resetRenewals(now time.Time) {
 	tr.renewals = 0
 	tr.reportedRenewal = false
+	tr.wasExtended = false
 	tr.lastRenewal = 0
 	tr.beforeRenewal = 0
 	tr.round = evidence.MomentOf(now)
