@@ -58,7 +58,7 @@ func (g *storedGroup) isPlausible() bool {
 	}, g.Recent...)
 	counts := []int64{
 		g.Released, g.Expired, g.Lost, g.Unknown, g.Late, g.Simultaneous, g.BurstSize, g.Inconclusive, g.TTLStreak,
-		g.SameConnection, g.OtherConnection, g.UnpairedDeletes, g.FreeDeletes, g.FirstDeletes,
+		g.SameConnection, g.OtherConnection, g.UnpairedDeletes, g.FreeDeletes, g.FirstDeletes, g.Unproven,
 	}
 	isSmall := len(g.Recent) <= maxReportedRecent && len(g.Pattern) <= maxReportedPattern
 	hasValidDurations := slices.Min(durations) >= 0 && slices.Max(durations) <= maxReportedDuration

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 	"dlock/inspect/timeorder"
 )
 
@@ -274,10 +275,16 @@ func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
 	return !usesEstimate || g.IsOutlastedBy(p.AtLeast, now)
 }
 
-// MayBeWithinLimit reports whether an overdue lock was written so recently that it is within its limit if that was an
-// acquisition. A release then must not even begin to watch it, unless the value names the client that has held it all
-// along or says when it was acquired. Without a TTL, an exporter's polls have ruled out what an access may have been.
+// MayBeWithinLimit reports whether a lock is overdue only by what an alarm may assume, about its group's holds or about
+// its own last write. A release then must not even begin to watch it.
 func (l *Lock) MayBeWithinLimit(g *Group, now time.Time) bool {
+	return l.Stated == nil && g.HasUnprovenHistory() || l.mayBeNewSinceRewrite(g, now)
+}
+
+// mayBeNewSinceRewrite reports whether the lock would not be overdue if its last write was an acquisition. That is ruled
+// out if the value names the client that has held it all along, or says when it was acquired. Without a TTL, an
+// exporter's polls have ruled out what an access may have been.
+func (l *Lock) mayBeNewSinceRewrite(g *Group, now time.Time) bool {
 	isPolledElsewhere := l.Expiry.Never && l.start.hasReport
 	if l.start.rewritten == 0 || isPolledElsewhere || l.ageSource() == valueStamp {
 		return false
@@ -289,7 +296,9 @@ func (l *Lock) MayBeWithinLimit(g *Group, now time.Time) bool {
 		return false
 	}
 	limit, isLimited := l.OverdueLimit(g, now)
-	return isLimited && now.Sub(l.start.rewritten.Time()) < limit
+	due := l.start.rewritten.Time().Add(limit)
+	freesItself := l.Stated == nil && !l.Expiry.Never && l.Expiry.At.Sub(due) < holds.ExpiresSoon // no alarm begins then
+	return isLimited && (now.Before(due) || freesItself)
 }
 
 // SeenUnrenewedFor is how long dlock has seen the first owner's expiry stay the same. It is 0 without a TTL.

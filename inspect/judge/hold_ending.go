@@ -151,13 +151,23 @@ func (c *Case) recordEnding(event *Event) {
 			h.End = h.Start.Add(max(0, event.Earliest().Sub(h.Start)))
 		}
 	}
-	h.New = h.New || c.beganWithReportedWrite(&h)
+	isFoundByWrite := !h.New && c.beganWithReportedWrite(&h)
+	h.New = h.New || isFoundByWrite
+	h.Unproven = tr.identity.Is != dialect.Lock || c.isStartAssumed(isFoundByWrite)
 	c.reviewHang(&h)
 	if tr.identity.Is == dialect.Lock {
 		c.endedHold = c.record(c.id.Key, h)
 	} else if !c.extract {
 		c.Holds.PolledPossible(c.id.Key, h, c.now, c.interval)
 	}
+}
+
+// isStartAssumed reports whether the start of the hold that has ended rests on taking a value that may repeat for the
+// token of one hold.
+func (c *Case) isStartAssumed(isFoundByWrite bool) bool {
+	tr := c.track
+	mayBeSeveral := tr.rewrittenAt != 0 && !dialect.NamesHolder(tr.holder.token)
+	return mayBeSeveral || isFoundByWrite && tr.lastRead.Repeats(tr.holder.token)
 }
 
 // beganWithReportedWrite reports whether a released hold began with the write by which its key was found. Until the

@@ -52,6 +52,9 @@ func TestAPossibleLockKeepsItsHistoryWhenItBecomesCertain(t *testing.T) {
 		if released != c.released || l.hasFinding(evidence.FindingOverdue) != c.isProblem {
 			t.Errorf("%s: %s, after %d releases", name, l.Status(), released)
 		}
+		if c.isProblem && !l.MayBeWithinLimit(g, s.now) {
+			t.Errorf("%s: a release relies on the holds of a possible lock", name)
+		}
 		if l.SureWithoutGlob() != (name == "it is declared") {
 			t.Errorf("%s: a bulk release takes it: %t", name, l.SureWithoutGlob())
 		}

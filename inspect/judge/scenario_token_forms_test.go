@@ -275,6 +275,47 @@ func TestAReleaseProvesNoMoreOfARandomValueThanOfAConstant(t *testing.T) {
 	}
 }
 
+func TestAReleaseRestsOnNothingThatOnlyAnAlarmAssumes(t *testing.T) {
+	renewedJobs := func(s *server, token func() string) {
+		for range 4 {
+			value := token()
+			s.keepsRenewing(value, 9*time.Second)
+			s.release(1, value)
+			s.wait(time.Second)
+		}
+	}
+	plainJobs := func(s *server, token func() string) { s.releasedJobs(4, token) }
+	for name, c := range map[string]struct {
+		jobs   func(*server, func() string)
+		ttl    time.Duration
+		spared []string
+	}{
+		"its group does not renew":   {plainJobs, time.Hour, nil},
+		"its group renews":           {renewedJobs, time.Hour, []string{"hex 16"}},
+		"it expires within a minute": {plainJobs, 100 * time.Second, []string{"hex 16"}},
+	} {
+		for _, form := range tokenForms(rand.New(rand.NewPCG(seedtest.Seed(t), 0))) {
+			if !slices.Contains([]string{"UUID", "hex 16", "host:pid"}, form.name) {
+				continue
+			}
+			s := newServer(t, true, false)
+			c.jobs(s, form.draw)
+			token := form.draw()
+			s.attempt(1, token, c.ttl)
+			for range 6 {
+				s.wait(10 * time.Second)
+				s.renew(1, token, c.ttl)
+			}
+			s.wait(50 * time.Second)
+
+			isSpared := s.last.MayBeWithinLimit(s.log.Group("lock:x"), s.now)
+			if !s.last.Overdue() || isSpared != slices.Contains(c.spared, form.name) {
+				t.Errorf("%s, %s: %s, spared: %t", name, form.name, s.last.Status(), isSpared)
+			}
+		}
+	}
+}
+
 func TestAThrottleThatStoresItsWorkersIDsRaisesNoAlarm(t *testing.T) {
 	for _, ticksPerPoll := range []int{1, 3, 7, 11} {
 		s := newServer(t, true, false)

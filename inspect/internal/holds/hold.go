@@ -54,6 +54,9 @@ type Hold struct {
 	Cut Cut
 	// Constant says that other holders may store the same value, and Renewed that its holder has extended the TTL.
 	Constant, Renewed bool
+	// Unproven says that polling has only assumed its start, or that its key was a possible lock. Its duration then
+	// counts for alarms, but permits no release.
+	Unproven bool
 	// Enqueued says that its library acquires when it queues a job, and Lingers that it may keep the
 	// key after the work.
 	Enqueued, Lingers bool
@@ -183,6 +186,7 @@ func (h Hold) Merged(polled Hold) Hold {
 }
 
 func (h Hold) completed(polled Hold) Hold {
+	h.Unproven = polled.Unproven && !h.StartSeen && !h.New
 	if !h.StartSeen && polled.Start.Before(h.Start) {
 		h.Start = polled.Start
 		h.StartSeen = polled.StartSeen

@@ -21,3 +21,24 @@ func TestOnlyAHistoryMakesAnAgeOverdue(t *testing.T) {
 		}
 	}
 }
+
+func TestUnprovenHoldsGiveNoLimitToARelease(t *testing.T) {
+	const m = time.Minute
+	h := &history{now: start}
+	ownLimit := func() time.Duration {
+		reported := Groups{released(m, m, m, m, m, m, m).group()}
+		return Groups{h.group()}.WithReported(reported, h.now)[0].OwnLimit
+	}
+	for n := range minReleases {
+		h.ended(time.Duration(1+n)*m, time.Second, Released, func(one *Hold) { one.Unproven = true })
+	}
+	if !h.group().HasUnprovenHistory() || ownLimit() != 0 {
+		t.Errorf("after unproven holds: %+v, with the limit %v", h.group(), ownLimit())
+	}
+	for n := range minReleases {
+		h.ended(time.Duration(10+n)*m, time.Second, Released, nil)
+	}
+	if h.group().HasUnprovenHistory() || ownLimit() != MinStuck {
+		t.Errorf("after proven holds: %+v, with the limit %v", h.group(), ownLimit())
+	}
+}
