@@ -65,13 +65,13 @@ func (c *Case) trackEnding(events []Event) {
 	}
 }
 
-// wasRenewed reports whether the holder has extended its TTL. A new TTL of a value that is not random may be
-// another acquisition, unless the value names its holder and the TTL was set at a watchdog's pace.
+// wasRenewed reports whether the holder has extended its TTL. A new TTL of a value that may repeat can be another
+// acquisition, unless it came before the expiry. For a value that names its holder it also needs a watchdog's pace.
 func (c *Case) wasRenewed() bool {
 	tr := c.track
 	kind := tr.lastRead.ValueKind(tr.holder.token)
 	if kind == dialect.RandomValue {
-		return tr.renewals > 0
+		return tr.wasExtended || tr.renewals > 0 && !tr.lastRead.Repeats(tr.holder.token)
 	}
 	period := tr.renewalTimer.period()
 	return period > 0 && period < tr.fullTTL*2/3 && kind == dialect.HolderValue
@@ -96,6 +96,10 @@ func (c *Case) storedConstant() bool {
 	token := c.track.holder.token
 	if !c.track.lastRead.Repeats(token) {
 		return false
+	}
+	next, _ := c.verdict.holder()
+	if next == c.track.holder {
+		return true
 	}
 	isNumber := strings.Trim(token, "-0123456789") == "" || dialect.IsRandomFraction(token)
 	needsOthers := isNumber || dialect.IsRawBytes(token)
@@ -147,13 +151,23 @@ func (c *Case) recordEnding(event *Event) {
 			h.End = h.Start.Add(max(0, event.Earliest().Sub(h.Start)))
 		}
 	}
-	h.New = h.New || c.beganWithReportedWrite(&h)
+	isFoundByWrite := !h.New && c.beganWithReportedWrite(&h)
+	h.New = h.New || isFoundByWrite
+	h.Unproven = tr.identity.Is != dialect.Lock || c.isStartAssumed(isFoundByWrite)
 	c.reviewHang(&h)
 	if tr.identity.Is == dialect.Lock {
 		c.endedHold = c.record(c.id.Key, h)
 	} else if !c.extract {
 		c.Holds.PolledPossible(c.id.Key, h, c.now, c.interval)
 	}
+}
+
+// isStartAssumed reports whether the start of the hold that has ended rests on taking a value that may repeat for the
+// token of one hold.
+func (c *Case) isStartAssumed(isFoundByWrite bool) bool {
+	tr := c.track
+	mayBeSeveral := tr.rewrittenAt != 0 && !dialect.NamesHolder(tr.holder.token)
+	return mayBeSeveral || isFoundByWrite && tr.lastRead.Repeats(tr.holder.token)
 }
 
 // beganWithReportedWrite reports whether a released hold began with the write by which its key was found. Until the
