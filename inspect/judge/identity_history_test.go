@@ -52,8 +52,8 @@ func TestAPossibleLockKeepsItsHistoryWhenItBecomesCertain(t *testing.T) {
 		if released != c.released || l.hasFinding(evidence.FindingOverdue) != c.isProblem {
 			t.Errorf("%s: %s, after %d releases", name, l.Status(), released)
 		}
-		if c.isProblem && !l.MayBeWithinLimit(g, s.now) {
-			t.Errorf("%s: a release relies on the holds of a possible lock", name)
+		if g.HasUnprovenHistory() != c.isProblem {
+			t.Errorf("%s: the history is for alarms only: %t", name, !c.isProblem)
 		}
 		if l.SureWithoutGlob() != (name == "it is declared") {
 			t.Errorf("%s: a bulk release takes it: %t", name, l.SureWithoutGlob())
