@@ -1,6 +1,7 @@
 package lockcore_test
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"time"
@@ -28,6 +29,7 @@ func (s *scene) holdOverTLS(ttl time.Duration) *tlsHolder {
 func (s *scene) holdAt(url string, version uint16, ttl time.Duration) *tlsHolder {
 	h := &tlsHolder{Proxy: tlstest.New(s.t, s.newClient().links[0].connect)}
 	h.Client.MaxVersion = version
+	h.Client.InsecureSkipVerify = true // the URL may have any name
 	var err error
 	h.node, err = node.Open(url, node.Options{
 		Timeout: time.Second, DialTimeout: time.Second, Dialer: h.Dial, TLSConfig: h.Client,
@@ -113,16 +115,21 @@ func earlierLoadLetsANewClientIn(s *scene) bool {
 }
 
 // The server is busy, and then restarts empty. Its proxy keeps the connections on which the holder awaits its login.
-func lostLoginLetsANewClientIn(s *scene) bool {
+func lostLoginLetsANewClientIn(s *scene) bool { return s.loseLoginsBehind("") }
+
+func routedProbeLetsANewClientIn(s *scene) bool { return s.loseLoginsBehind("redis.example") }
+
+// loseLoginsBehind takes the server name by which the proxy routes, or "".
+func (s *scene) loseLoginsBehind(name string) bool {
 	const roundTrip = 80 * time.Millisecond
 	for restartAt := 3 * time.Second; restartAt < 5*time.Second; restartAt += 150 * time.Millisecond {
-		h := s.holdOverTLS(30 * time.Second)
+		h := s.holdAt("rediss://"+cmp.Or(name, "127.0.0.1")+":1", tls.VersionTLS13, 30*time.Second)
 		h.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond, BeforeLogin: tlstest.Never, RoundTrip: roundTrip})
 		s.net.sites[0].cutAll()
 		time.Sleep(restartAt)
 
 		s.nodes[0].restart(noData)
-		h.Set(tlstest.Conduct{RoundTrip: roundTrip})
+		h.Set(tlstest.Conduct{RoundTrip: roundTrip, RoutesBy: name})
 		isBroken := s.grantedTo(s.process(), "job", lockcore.WithWait(4*time.Second)) || !h.lock.Valid()
 		_ = h.lock.Release(background)
 		h.close()

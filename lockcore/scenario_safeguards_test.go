@@ -81,6 +81,7 @@ var safeguards = map[string]struct {
 	"handshake per request": {single: true, play: eachRequestBeginsAHandshake},
 	"busy is silent":        {single: true, play: busyServerGetsAHandshakeEachSecond},
 	"no probe":              {single: true, play: lostLoginLetsANewClientIn},
+	"nameless probe":        {single: true, play: routedProbeLetsANewClientIn},
 	"late probe":            {single: true, play: unansweredProbesAddAHandshake},
 	"hasty probe":           {single: true, play: probesRefillTheQueue},
 	"single probe":          {single: true, play: oneLuckyProbeAddsAHandshake},

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -47,6 +48,8 @@ func (n *Node) dialer(dial dialFunc, c *tls.Config) dialFunc {
 				life:    n.life,
 				dial:    func(ctx context.Context) (net.Conn, error) { return dial(ctx, network, addr) },
 				encrypt: func(ctx context.Context, raw net.Conn) (net.Conn, error) { return handshake(ctx, raw, addr, c) },
+
+				serverName: serverName(addr, c),
 			})
 		}
 		raw, err := dial(ctx, network, addr)
@@ -77,10 +80,7 @@ func withSocket(conn, raw net.Conn) net.Conn {
 func handshake(ctx context.Context, raw net.Conn, addr string, c *tls.Config) (net.Conn, error) {
 	if c.ServerName == "" {
 		c = c.Clone()
-		var err error
-		if c.ServerName, _, err = net.SplitHostPort(addr); err != nil {
-			c.ServerName = addr
-		}
+		c.ServerName = serverName(addr, c)
 	}
 	conn := tls.Client(raw, c)
 	err := conn.HandshakeContext(ctx)
@@ -88,6 +88,11 @@ func handshake(ctx context.Context, raw net.Conn, addr string, c *tls.Config) (n
 		err = redisHandshakeError{err}
 	}
 	return &tlsConn{conn}, err
+}
+
+func serverName(addr string, c *tls.Config) string {
+	host, _, _ := net.SplitHostPort(addr) // an address without a port is the name
+	return cmp.Or(c.ServerName, host, addr)
 }
 
 // noting has a dialer remember whether the server is on this machine.

@@ -55,6 +55,8 @@ type connector struct {
 	life    context.Context
 	dial    func(context.Context) (net.Conn, error)
 	encrypt func(context.Context, net.Conn) (net.Conn, error)
+
+	serverName string
 }
 
 // connect returns a spare connection or a new one. It returns when ctx ends, whatever has become of its handshake.

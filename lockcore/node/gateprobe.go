@@ -2,6 +2,10 @@ package node
 
 import (
 	"context"
+	"encoding/binary"
+	"net"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -16,24 +20,39 @@ const (
 	acceptTime = 150 * time.Millisecond
 )
 
-// closeNotify is the alert with which a TLS client leaves. In place of a handshake, it makes a server hang up.
-var closeNotify = []byte{21, 3, 1, 0, 2, 1, 0}
+// hopelessHello is a ClientHello whose only cipher suite is a reserved one, so that a server rejects it before any key
+// exchange. It names the server as a handshake would, since a proxy that routes by SNI passes nothing else on.
+func hopelessHello(serverName string) []byte {
+	sized := func(parts ...[]byte) []byte {
+		content := slices.Concat(parts...)
+		return append(binary.BigEndian.AppendUint16(nil, uint16(len(content))), content...)
+	}
+	var extensions []byte
+	if net.ParseIP(serverName) == nil {
+		name := sized([]byte(strings.TrimSuffix(serverName, ".")))
+		extensions = append([]byte{0, 0}, sized(sized([]byte{0}, name))...)
+	}
+	tls12, random, noSession, suite, noCompression := []byte{3, 3}, make([]byte, 32), []byte{0}, []byte{10, 10}, []byte{1, 0}
+	hello := sized(tls12, random, noSession, sized(suite), noCompression, sized(extensions))
+	handshakeRecord, clientHello := []byte{22, 3, 1}, []byte{1, 0}
+	return append(handshakeRecord, sized(clientHello, hello)...)
+}
 
 // probe takes two replies. Redis gives the first while it accepts connections, and serves no others meanwhile. The
-// second alert is sent on a connection that it has accepted already, so that it waits behind those.
+// second hello is sent on a connection that it has accepted already, so that it waits behind those.
 func (g *gate) probe(c connector) {
-	took, isInTime := g.sendAlert(c, 0)
+	took, isInTime := g.sendProbe(c, 0)
 	if !isInTime {
 		return
 	}
-	_, isInTime = g.sendAlert(c, max(acceptTime, 2*took))
+	_, isInTime = g.sendProbe(c, max(acceptTime, 2*took))
 	if isInTime {
 		g.pace.noteIdle()
 	}
 }
 
-// sendAlert dials, waits for delay, and returns how long the server then takes to reply.
-func (g *gate) sendAlert(c connector, delay time.Duration) (took time.Duration, isInTime bool) {
+// sendProbe dials, waits for delay, and returns how long the server then takes to reply.
+func (g *gate) sendProbe(c connector, delay time.Duration) (took time.Duration, isInTime bool) {
 	dialing, cancel := context.WithTimeout(g.life, urgentHold)
 	defer cancel()
 	raw, err := c.dial(dialing)
@@ -51,7 +70,7 @@ func (g *gate) sendAlert(c connector, delay time.Duration) (took time.Duration, 
 	case <-waiting.Done():
 	}
 	sent := time.Now()
-	_, _ = raw.Write(closeNotify)
+	_, _ = raw.Write(hopelessHello(c.serverName))
 	_, _ = raw.Read(make([]byte, 1)) // an alert, the end of the stream and a reset are all replies
 	return time.Since(sent), stop()
 }

@@ -24,6 +24,8 @@ type Conduct struct {
 	// BeforeTLS and BeforeLogin are silences, which end early only if the client closes the connection.
 	BeforeTLS, BeforeLogin time.Duration
 	RoundTrip              time.Duration
+	// RoutesBy, unless empty, is a server name. A connection that does not begin with it is closed after 5 s.
+	RoutesBy string
 }
 
 // Proxy has a certificate for 127.0.0.1. It is safe for concurrent use.
@@ -70,18 +72,18 @@ func (p *Proxy) Handshakes() []time.Time {
 	return slices.Clone(p.accepts)
 }
 
-// Probes counts the connections on which the client has sent something else first.
+// Probes counts the connections on which the client has first sent too little for a key exchange.
 func (p *Proxy) Probes() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.probes
 }
 
-func (p *Proxy) noteFirstByte(first byte, accepted time.Time) {
-	const handshakeRecord = 22
+func (p *Proxy) noteFirstPacket(first []byte, accepted time.Time) {
+	const shortestHandshake = 100
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if first == handshakeRecord {
+	if len(first) >= shortestHandshake {
 		p.accepts = append(p.accepts, accepted)
 	} else {
 		p.probes++
@@ -124,18 +126,28 @@ func (p *Proxy) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	accepted := time.Now()
 	p.locked(func() { p.open++ })
 	go func() {
-		carry(far, near, c.RoundTrip/2, func(first byte) { p.noteFirstByte(first, accepted) }, end)
+		carry(far, near, c.RoundTrip/2, func(first []byte) { p.noteFirstPacket(first, accepted) }, end)
 		p.locked(func() { p.open-- })
 	}()
-	go carry(near, far, c.RoundTrip/2, func(byte) {}, func() {})
+	go carry(near, far, c.RoundTrip/2, func([]byte) {}, func() {})
 	go p.serve(life, server, c)
 	return client, nil
 }
 
 func (p *Proxy) serve(life context.Context, raw net.Conn, c Conduct) {
 	defer raw.Close()
-	conn := tls.Server(raw, p.server)
-	if c.HangsUp || !sleep(life, c.BeforeTLS) || conn.Handshake() != nil || !sleep(life, c.BeforeLogin) {
+	if c.HangsUp || !sleep(life, c.BeforeTLS) {
+		return
+	}
+	config := p.server
+	if c.RoutesBy != "" {
+		config = config.Clone()
+		r := &router{Conn: raw, life: life}
+		defer r.awaitRoute()
+		raw, config.GetConfigForClient = r, r.routeBy(c.RoutesBy)
+	}
+	conn := tls.Server(raw, config)
+	if conn.Handshake() != nil || !sleep(life, c.BeforeLogin) {
 		return
 	}
 	backend, err := p.backend(life)
@@ -150,8 +162,33 @@ func (p *Proxy) serve(life context.Context, raw net.Conn, c Conduct) {
 	_, _ = io.Copy(backend, conn)
 }
 
+// router stays silent on a connection whose ClientHello has not named the server, as HAProxy's inspect-delay does.
+type router struct {
+	net.Conn
+	life     context.Context
+	isRouted bool
+}
+
+func (r *router) routeBy(name string) func(*tls.ClientHelloInfo) (*tls.Config, error) {
+	return func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		r.isRouted = hello.ServerName == name
+		return nil, nil
+	}
+}
+
+func (r *router) awaitRoute() {
+	if !r.isRouted {
+		sleep(r.life, 5*time.Second)
+	}
+}
+
+func (r *router) Write(b []byte) (int, error) {
+	r.awaitRoute()
+	return r.Conn.Write(b)
+}
+
 // carry is one direction of a connection. Like a socket, it takes bytes that the other end does not yet read.
-func carry(to, from net.Conn, delay time.Duration, onFirst func(byte), onEnd func()) {
+func carry(to, from net.Conn, delay time.Duration, onFirst func([]byte), onEnd func()) {
 	type packet struct {
 		data []byte
 		due  time.Time
@@ -168,13 +205,13 @@ func carry(to, from net.Conn, delay time.Duration, onFirst func(byte), onEnd fun
 	defer onEnd()
 	defer close(packets)
 	buffer := make([]byte, 32<<10)
-	first := sync.OnceFunc(func() { onFirst(buffer[0]) })
+	var first sync.Once
 	for {
 		n, err := from.Read(buffer)
 		if err != nil {
 			return
 		}
-		first()
+		first.Do(func() { onFirst(buffer[:n]) })
 		packets <- packet{slices.Clone(buffer[:n]), time.Now().Add(delay)}
 	}
 }
