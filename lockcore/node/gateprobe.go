@@ -32,9 +32,16 @@ func hopelessHello(serverName string) []byte {
 		name := sized([]byte(strings.TrimSuffix(serverName, ".")))
 		extensions = append([]byte{0, 0}, sized(sized([]byte{0}, name))...)
 	}
-	tls12, random, noSession, suite, noCompression := []byte{3, 3}, make([]byte, 32), []byte{0}, []byte{10, 10}, []byte{1, 0}
-	hello := sized(tls12, random, noSession, sized(suite), noCompression, sized(extensions))
-	handshakeRecord, clientHello := []byte{22, 3, 1}, []byte{1, 0}
+	hello := sized(
+		[]byte{3, 3},          // TLS 1.2
+		make([]byte, 32),      // the client's random
+		[]byte{0},             // no session
+		sized([]byte{10, 10}), // the reserved cipher suite
+		[]byte{1, 0},          // no compression
+		sized(extensions),
+	)
+	handshakeRecord := []byte{22, 3, 1}
+	clientHello := []byte{1, 0} // the type, and the first byte of its length
 	return append(handshakeRecord, sized(clientHello, hello)...)
 }
 
