@@ -22,23 +22,23 @@ var unlockingCommands = []string{
 	"EVAL", "EVALSHA", "FCALL", "EXEC", "DEL", "UNLINK", "GETDEL", "DELEX", "DELIFEQ", "EXPIRE", "PEXPIRE",
 }
 
-// tally counts errors by one property. A nil one is empty.
-type tally map[string]int64
+// countsByName counts errors by one property. A nil one is empty.
+type countsByName map[string]int64
 
-func (t *tally) add(name string, n int64) {
-	_, isListed := (*t)[name]
-	if n <= 0 || !isListed && len(*t) >= maxErrorCodes {
+func (c *countsByName) add(name string, n int64) {
+	_, isListed := (*c)[name]
+	if n <= 0 || !isListed && len(*c) >= maxErrorCodes {
 		return
 	}
-	if *t == nil {
-		*t = make(tally)
+	if *c == nil {
+		*c = make(countsByName)
 	}
-	(*t)[name] += n
+	(*c)[name] += n
 }
 
 // beyond returns the counts that exceed those of the others together, by how much they do.
-func (t tally) beyond(others ...tally) (rest tally) {
-	for name, n := range t {
+func (c countsByName) beyond(others ...countsByName) (rest countsByName) {
+	for name, n := range c {
 		for _, other := range others {
 			n = max(0, n-other[name])
 		}
@@ -48,7 +48,7 @@ func (t tally) beyond(others ...tally) (rest tally) {
 }
 
 // errorTotals is [evidence.ErrorCounts] since a server's start, or of one client.
-type errorTotals struct{ byCommand, byCode tally }
+type errorTotals struct{ byCommand, byCode countsByName }
 
 // readErrorTotals parses the replies to INFO and INFO commandstats. It reports false if either lacks its counts.
 func readErrorTotals(info, commandStats string) (totals errorTotals, known bool) {
@@ -110,8 +110,8 @@ func (e *errorLog) update(runID string, now errorTotals) *evidence.ErrorCounts {
 	return &evidence.ErrorCounts{ByCommand: byCommand, ByCode: byCode}
 }
 
-func (t tally) sum() (all int64) {
-	for _, n := range t {
+func (c countsByName) sum() (all int64) {
+	for _, n := range c {
 		all += n
 	}
 	return all

@@ -1,6 +1,8 @@
 package lockview
 
 import (
+	"slices"
+
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/words"
@@ -38,6 +40,23 @@ func (f *folder) degradedRow(o *Arrangement) *GroupRow {
 		return nil
 	}
 	return row
+}
+
+// withDegradedRow adds the row of degraded locks, which may be nil, to those of leaks.
+func withDegradedRow(leaks []*GroupRow, degraded *GroupRow) []*GroupRow {
+	if degraded == nil {
+		return leaks
+	}
+	return append(slices.Clip(leaks), degraded)
+}
+
+// sharedRowOf returns the row of a lock's leak, else that of the degraded locks if it is one of them, else nil.
+func sharedRowOf(l *inspect.Lock, m *member, leaks []*GroupRow, degraded *GroupRow) *GroupRow {
+	leak := leakRowOf(leaks, l, m)
+	if leak == nil && m.mayShareDegradedRow() {
+		return degraded
+	}
+	return leak
 }
 
 // IsOfOneGroup is false if the row stands for locks of several groups, so that its pattern must not select any keys.
