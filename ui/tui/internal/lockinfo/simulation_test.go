@@ -207,6 +207,21 @@ func (w *world) stored() string {
 	return ""
 }
 
+// isDegraded reports whether a quorum stores the lock and no more, although another node is up.
+func (w *world) isDegraded() bool {
+	token := w.stored()
+	votes := 0
+	lacksOnRunningNode := false
+	for _, n := range w.nodes {
+		if n.value == token {
+			votes++
+		} else if !w.now.Before(n.downUntil) {
+			lacksOnRunningNode = true
+		}
+	}
+	return token != "" && votes == len(w.nodes)/2+1 && lacksOnRunningNode
+}
+
 // harm names what is wrong at present, or is "".
 func (w *world) harm() string {
 	inside := slices.DeleteFunc(slices.Clone(w.clients[:]), func(c simClient) bool { return c.token == "" || c.dead })

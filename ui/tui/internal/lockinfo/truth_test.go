@@ -154,13 +154,15 @@ func score(t *testing.T, sc scenario, w *world, seed uint64) {
 		}
 		// An evicted value that the next holder writes again looks renewed. Only the node's finding can warn.
 		warned := w.constant && w.nodes[0].evicted > 0 && summary.Level == words.LevelWarning
+		isRightlyDegraded := status.Name == inspect.StatusDegraded && w.isDegraded()
+		isAlarm := status.Problem() && !isRightlyDegraded
 		wrong := ""
 		switch healthy := (sc.harm == "" || w.struck.IsZero()) && w.ttl > 0 && s.Target.Up() >= s.Target.Quorum; {
 		case harm != "" && harm != sc.harm:
 			wrong = "the simulation has " + harm
 		case harm != "" && !sc.unseen && s.At.Sub(harmSince) > noticed[harm] && !status.Problem() && !warned:
 			wrong = "no problem status during " + harm
-		case healthy && (status.Problem() || strings.HasPrefix(string(summary.Head.Label), string(words.Lost))):
+		case healthy && (isAlarm || strings.HasPrefix(string(summary.Head.Label), string(words.Lost))):
 			wrong = "a problem on a healthy system"
 		case l != nil:
 			wrong = falseStatement(w, b, l)
