@@ -109,6 +109,7 @@ func (w *worker) turn(ctx context.Context) error {
 		w.round.count(func(t *tally) { t.Contended++ })
 		note = other + " is in the critical section"
 	}
+	d.waits.join(w)
 	d.set(w, Waiting, j.locks[0], 0, note)
 	r := w.round
 	w.counted.visit, w.counted.double, w.counted.violation = false, false, false
