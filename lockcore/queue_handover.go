@@ -198,6 +198,7 @@ func (l *Locker) listen(ctx context.Context, i int, server subscriber, ready *at
 		channel:     l.voters[i].channel,
 		pingTimeout: max(minPingTimeout, l.voters[i].Timeout()),
 		awaitRedial: l.awaitRedial,
+		single:      l.single,
 	}
 
 	deliveries := s.deliveries(ctx)

@@ -35,6 +35,7 @@ type subscription struct {
 	channel     string
 	pingTimeout time.Duration
 	awaitRedial func(ctx context.Context, outage time.Duration) error
+	single      *singleServer // nil for none
 }
 
 // delivery is a message, or else a change of whether the server delivers.
@@ -78,6 +79,7 @@ func (s subscription) deliveries(ctx context.Context) iter.Seq[delivery] {
 					return
 				}
 			}
+			s.single.awaitNeed(ctx)
 		}
 	}
 }

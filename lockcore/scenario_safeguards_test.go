@@ -90,6 +90,10 @@ var safeguards = map[string]struct {
 	"unshared handshake":    {single: true, play: eachWatchBeginsAHandshake},
 	"endless hurry":         {single: true, play: endedLockKeepsTheHurry},
 
+	"eager subscription":         {single: true, play: holderSubscribesAgain},
+	"unsubscribed waiter":        {single: true, play: waiterLacksItsSubscription},
+	"unwatched and unsubscribed": {single: true, play: emptyRestartWithoutAWatch},
+
 	"silent watch":                 {single: true, play: emptyRestart},
 	"emptied at review only":       {single: true, play: emptiedServerAwaitsAReview},
 	"old is new":                   {single: true, play: emptyRestartLongAgo},

@@ -81,6 +81,7 @@ type singleServer struct {
 	isProbing atomic.Bool
 
 	watch      serverWatch
+	need       subscriptionNeed
 	renewals   earlyRenewals
 	directInfo sharedInfo
 }
@@ -95,6 +96,7 @@ func newSingleServer(l *Locker) *singleServer {
 	s := &singleServer{locker: l}
 	s.renewals.locker = l
 	s.directInfo.turn = make(chan struct{}, 1)
+	s.need.changed = make(chan struct{}, 1)
 	s.watch.server = s
 	s.watch.reviewed = make(chan struct{}, 1)
 	s.watch.keys.added = make(chan struct{}, 1)
@@ -128,6 +130,9 @@ func (s *singleServer) noteHolder(k *Lock) {
 	} else {
 		k.noteConfirmation(s.votingRun())
 	}
+	if k.attempt.shared && k.cfg.wait > 0 {
+		s.requestSubscription() // only a request that queues leaves the gaps to other libraries
+	}
 	k.untracked.Store(k.cfg.watchdog)
 	s.watch.start(k.cfg)
 }
@@ -135,6 +140,7 @@ func (s *singleServer) noteHolder(k *Lock) {
 // noteWaiter is for an acquisition that has been refused, and waits. s may be nil.
 func (s *singleServer) noteWaiter(cfg *config) {
 	if s != nil {
+		s.requestSubscription()
 		s.watch.start(cfg)
 	}
 }

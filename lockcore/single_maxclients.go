@@ -32,6 +32,7 @@ func isCrowded(info string) bool {
 func (s *singleServer) giveWay() {
 	s.locker.handovers.places[0].vacate(yieldTime + pingAfter)
 	s.watch.place.vacate(yieldTime)
+	s.need.setWatched(false)
 }
 
 // giveWayAfter takes the error of a request or a connection.

@@ -121,6 +121,7 @@ func (w *serverWatch) run() {
 		}
 
 		if !mayHaveLease() || err != nil && !mayPass(err) {
+			w.server.need.setWatched(false)
 			err = l.sleep(ctx, pingAfter)
 		} else {
 			err = l.awaitRedial(ctx, time.Since(lastContact))
@@ -168,6 +169,7 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool)
 	checkedIn := s.latest.load()
 	known := s.known.load()
 	w.noteServing(run)
+	s.need.setWatched(true)
 
 	w.giveWayIfCrowded(t)
 	keys := w.keys.trackOn(t, &s.renewals)

@@ -1,0 +1,42 @@
+package lockcore
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+)
+
+// subscriptionNeed spares a restarted single server the subscriptions of Lockers that only hold locks.
+// A subscription's check-in can begin the quarantine, so it stays away only while the watch does that instead.
+type subscriptionNeed struct {
+	// isWatched is set while the watch is connected, or reconnects without delay.
+	isWatched atomic.Bool
+	queuedAt  atomic.Pointer[time.Time] // when an acquisition last wanted to queue
+	changed   chan struct{}
+}
+
+func (n *subscriptionNeed) setWatched(isWatched bool) {
+	n.isWatched.Store(isWatched)
+	notify(n.changed)
+}
+
+func (n *subscriptionNeed) isNeeded() bool {
+	last := n.queuedAt.Load()
+	return !n.isWatched.Load() || last != nil && time.Since(*last) < 2*longestPoll
+}
+
+// requestSubscription is for an acquisition that wants to queue.
+func (s *singleServer) requestSubscription() {
+	s.need.queuedAt.Store(new(time.Now()))
+	notify(s.need.changed)
+}
+
+// awaitNeed returns when a broken subscription is to be replaced, or ctx ends. s may be nil.
+func (s *singleServer) awaitNeed(ctx context.Context) {
+	for s != nil && !s.need.isNeeded() && ctx.Err() == nil {
+		select {
+		case <-s.need.changed:
+		case <-ctx.Done():
+		}
+	}
+}
