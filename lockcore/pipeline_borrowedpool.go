@@ -12,7 +12,7 @@ import (
 )
 
 // After a planned failover behind one address, the open connections stay on the old primary, which is now a replica.
-// A node retires its own connections at once (node/demotion.go). In a program's pool, go-redis discards a connection
+// A node retires its own connections at once (node/reconnect_demotion.go). In a program's pool, go-redis discards a connection
 // only if the first command of a request gets READONLY, so each idle connection would fail at least one request.
 
 const (

@@ -12,7 +12,7 @@ import (
 // A TLS handshake costs a server as much as hundreds of commands. If clients give up each one that has to wait, and
 // begin another, a restarted server does nothing else. So all TLS connections of a node to one address pass one
 // [gate]: those of the pool, of subscriptions, and those outside of both. A dial still ends with its context, but its
-// handshake goes on, and the next dial gets the connection. newconn.go does the same for the login.
+// handshake goes on, and the next dial gets the connection. reconnect_conn.go does the same for the login.
 
 // handshakes has the gates of a node and its duplicates.
 type handshakes struct {

@@ -83,7 +83,7 @@ func (p *pace) admit(ctx context.Context, s *setup) bool {
 	return true
 }
 
-// admitProbe reports whether a probe is to begin, see gateprobe.go. It stands in for a holder's handshake each second.
+// admitProbe reports whether a probe is to begin, see reconnect_probe.go. It stands in for a holder's handshake each second.
 func (p *pace) admitProbe() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
