@@ -26,6 +26,7 @@ type pipeliner struct {
 	client       redis.UniversalClient
 	timeout      time.Duration // of a call
 	dialing      time.Duration // for a connection that has to be made first
+	node         *node.Node    // nil in tests
 	background   *background
 	restartGuard *restartGuard // nil for none
 	reloadGuard  *restartGuard // nil for none, see guardFor
@@ -109,6 +110,7 @@ func newPipeliner(v voter, b *background) *pipeliner {
 		client:       v.Client(),
 		timeout:      v.Timeout(),
 		dialing:      v.DialTimeout(),
+		node:         v.Node,
 		background:   b,
 		restartGuard: v.restartGuard,
 		borrowedPool: newBorrowedPool(v, b),
@@ -307,16 +309,13 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 
 	// The sockets have time limits too, but not what else may take time: the
 	// wait for a connection, and making one.
-	ctx := pl.limit.start(carried(fresh), start, limit)
-	if checkIn := p.checkIn.Load(); checkIn != nil {
-		if err := (*checkIn)(ctx); err != nil {
-			p.health.note(start, err)
-			for _, c := range fresh {
-				c.done("", false, err)
-			}
-			return
+	ctx, err := p.connect(pl.limit.start(carried(fresh), start, limit), start)
+	if err != nil {
+		p.health.note(start, err)
+		for _, c := range fresh {
+			c.done("", false, err)
 		}
-		p.checkIn.Store(nil)
+		return
 	}
 
 	pl.batches = p.groupCalls(fresh, pl.batches)

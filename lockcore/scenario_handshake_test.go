@@ -1,9 +1,12 @@
 package lockcore_test
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"crypto/tls"
+	"io"
+	"net"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -50,6 +53,14 @@ func (h *tlsHolder) close() {
 }
 
 func (h *tlsHolder) newHandshakes() int { return len(h.Handshakes()) - h.before }
+
+// dial makes a connection outside the pool. It is nil if that takes longer than limit.
+func (h *tlsHolder) dial(limit time.Duration) net.Conn {
+	ctx, cancel := context.WithTimeout(background, limit)
+	defer cancel()
+	conn, _ := h.node.Client().(*redis.Client).Options().Dialer(ctx, "tcp", "127.0.0.1:1")
+	return conn
+}
 
 // restartBehind empties the server while its proxy has the conduct, which lasts for d.
 func (s *scene) restartBehind(h *tlsHolder, c tlstest.Conduct, d time.Duration) {
@@ -146,13 +157,10 @@ func (s *scene) loseLoginsBehind(name string) bool {
 func (s *scene) handshakesBesideProbes(pending, idle time.Duration) int {
 	h := s.holdOverTLS(30 * time.Second)
 	defer h.close()
-	dial := h.node.Client().(*redis.Client).Options().Dialer
 
 	h.node.AddLeases(-1) // so that the server becomes busy by a single connection
 	h.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
-	first, err := dial(background, "tcp", "127.0.0.1:1")
-	s.is("the first connection", err, nil)
-	defer first.Close()
+	defer h.dial(2 * time.Second).Close()
 	h.node.AddLeases(1)
 	time.Sleep(100 * time.Millisecond) // until it holds nobody back
 	before := h.newHandshakes()
@@ -161,9 +169,7 @@ func (s *scene) handshakesBesideProbes(pending, idle time.Duration) int {
 	time.AfterFunc(time.Second/2, func() { h.Set(tlstest.Conduct{RoundTrip: 10 * time.Millisecond}) })
 	silence := time.AfterFunc(time.Second+idle, func() { h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never}) })
 	defer silence.Stop()
-	ctx, cancel := context.WithTimeout(background, 2900*time.Millisecond)
-	defer cancel()
-	if second, err := dial(ctx, "tcp", "127.0.0.1:1"); err == nil {
+	if second := h.dial(2900 * time.Millisecond); second != nil {
 		_ = second.Close()
 	}
 	return h.newHandshakes() - before
@@ -255,22 +261,21 @@ func endedLockKeepsTheHurry(s *scene) bool {
 	return h.newHandshakes() > 3
 }
 
-// A HELLO is still unanswered when a later request wants a connection.
+// A HELLO is still unanswered when its connection is closed, and a later request wants one.
 func lateReplyReachesTheNextRequest(s *scene) bool {
 	h := s.holdOverTLS(30 * time.Second)
 	defer h.close()
 	s.is("the release", h.lock.Release(background), nil)
 	_ = h.locker.Close()
 	h.Set(tlstest.Conduct{BeforeLogin: 1500 * time.Millisecond})
-	s.net.sites[0].cutAll()
-	for range 5 { // the pool's connections are closed, and the new one is late
-		got, err := h.node.Client().Echo(background, "mine").Result()
-		if err == nil {
-			return got != "mine"
-		}
-		if !node.Classify(err).Unanswered() {
-			return true
-		}
-	}
-	return true
+	first := h.dial(time.Second)
+	_, _ = io.WriteString(first, "*1\r\n$5\r\nHELLO\r\n")
+	_ = first.Close()
+
+	h.Set(tlstest.Conduct{})
+	second := h.dial(time.Second)
+	defer second.Close()
+	_, _ = io.WriteString(second, "*1\r\n$4\r\nPING\r\n")
+	reply, _ := bufio.NewReader(second).ReadString('\n')
+	return reply != "+PONG\r\n"
 }

@@ -58,6 +58,27 @@ func (c clientConn) Eval(source string, keys []string, args ...any) (string, err
 
 func (c clientConn) Info() (string, error) { return c.server.Info(c.ctx).Result() }
 
+// watchConn is the checkInConn of the watch, whose login may have included the first script of a check-in.
+type watchConn struct {
+	*node.Tether
+	first *redis.Cmd // nil if it was not sent, or has been returned
+}
+
+func (c *watchConn) Eval(source string, keys []string, args ...any) (string, error) {
+	first := c.first
+	if first == nil {
+		return c.Tether.Eval(source, keys, args...)
+	}
+	c.first = nil
+	return first.Text()
+}
+
+// firstOfCheckIn returns the command with which checkIn begins.
+func (s *singleServer) firstOfCheckIn() *redis.Cmd {
+	args := append([]any{"eval", suspendSource(), 1, s.locker.marker}, s.suspendArgs("")...)
+	return redis.NewCmd(context.Background(), args...)
+}
+
 // checkIn takes one round trip where scripts may run INFO. It fails only if the connection is of no use
 // for a renewal either: it has broken, or leads to a replica.
 func (s *singleServer) checkIn(conn checkInConn) error {

@@ -141,7 +141,15 @@ func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst
 	}
 
 	v := w.server.voter()
-	t, err := node.DriverOf(v.Node).OpenTether(ctx, loginOptions(client, v.Timeout()), max(minPingTimeout, v.Timeout()), isUrgent)
+	options := node.TetherOptions{
+		Login:    loginOptions(client, v.Timeout()),
+		Timeout:  max(minPingTimeout, v.Timeout()),
+		IsUrgent: isUrgent,
+	}
+	if !isFirst {
+		options.First = w.server.firstOfCheckIn
+	}
+	t, err := node.DriverOf(v.Node).OpenTether(ctx, options)
 	if err == nil {
 		wasPrimary = w.watchOn(ctx, t, isFirst)
 	} else {
@@ -162,6 +170,8 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool)
 	defer w.tether.Store(nil)
 	defer t.Close()
 
+	// Before anything else, since a new client waits only for holderGrace. The pool's own check-in reports errors.
+	isCheckedIn := !isFirst && s.checkIn(&watchConn{t, t.FirstReply()}) == nil
 	run, isPrimary := w.greet(t, isFirst)
 	if !isPrimary {
 		return false
@@ -169,6 +179,7 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool)
 	checkedIn := s.latest.load()
 	known := s.known.load()
 	w.noteServing(run)
+	t.Settle(isCheckedIn)
 	s.need.setWatched(true)
 
 	w.giveWayIfCrowded(t)
@@ -204,13 +215,9 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool)
 	}
 }
 
-// greet is identify for a new connection, with a check-in if the server may have changed.
-// The pool's own check-in reports what is wrong with that.
+// greet is identify for a new connection. It acts on a server that may have changed.
 func (w *serverWatch) greet(t *node.Tether, isFirst bool) (run string, stay bool) {
 	s := w.server
-	if !isFirst {
-		_ = s.checkIn(t) // before anything else, since a new client waits only for holderGrace
-	}
 	run, stay = w.identify(t)
 
 	switch {

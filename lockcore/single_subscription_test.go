@@ -1,6 +1,7 @@
 package lockcore_test
 
 import (
+	"fmt"
 	"time"
 
 	"dlock/lockcore"
@@ -37,4 +38,17 @@ func emptyRestartWithoutAWatch(s *scene) bool {
 	time.Sleep(time.Second)
 	s.nodes[0].restart(noData)
 	return s.overlaps(k)
+}
+
+// Only a request that queues leaves the gaps to other libraries, and it queues only with a subscription.
+func sharedLockLacksItsSubscription(s *scene) bool {
+	share := func(l *lockcore.Locker) {
+		record := fmt.Sprintf("shared %d 0 5", time.Now().Add(time.Hour).UnixMilli())
+		wait := lockcore.CompanionKey(lockcore.DefaultPrefix, lockcore.WaitCompanion, lockcore.DefaultPrefix+"shared")
+		s.nodes[0].redis.HSet(wait, "shared", record)
+		_, err := l.Acquire(background, "shared")
+		s.is("the shared lock", err, nil)
+		time.Sleep(time.Second)
+	}
+	return s.subscriptionsAfterAnOutage(share) == 0
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -28,6 +29,10 @@ type Tether struct {
 	broken      chan struct{}
 	invalidated chan struct{}
 
+	dialer         *tlsDialer // nil unless the node has made the connection, with TLS
+	endReservation func()     // see [Node.reserveDial]
+	first          *redis.Cmd // see FirstReply
+
 	calling    chan struct{} // full from a request until its replies; it guards the next four
 	lacksName  bool
 	lacksInfo  bool
@@ -42,19 +47,34 @@ type Tether struct {
 
 type tetherReply struct {
 	text string
+	list []any // nil unless the reply is a list
 	err  error
 }
 
-// OpenTether connects and logs in as a client with these options would, but without [Driver.OnConnect]. The connection
-// is closed when ctx ends, when the node is closed, and when a reply takes longer than timeout. While isUrgent
-// reports true, it does not wait for a dial that gets no reply, and adds further ones.
-func (d *Driver) OpenTether(ctx context.Context, o *redis.Options, timeout time.Duration, isUrgent func() bool) (*Tether, error) {
+// TetherOptions say how to open a [Tether].
+type TetherOptions struct {
+	// Login is used as by a client, but without [Driver.OnConnect].
+	Login *redis.Options
+	// Timeout is how long a reply may take before the connection is closed. A busy TLS server gets longer.
+	Timeout time.Duration
+	// IsUrgent reports whether further dials are added to one that gets no reply.
+	IsUrgent func() bool
+	// First may be nil. Its command can join the last round trip of the login, see [Tether.FirstReply]. That makes up
+	// for the round trip which the node's own TLS connections spend on a PING after a failure.
+	First func() *redis.Cmd
+}
+
+// OpenTether connects and logs in. The connection is closed when ctx ends, and when the node is closed.
+// The caller must call [Tether.Settle] soon, since other dials may wait for that.
+func (d *Driver) OpenTether(ctx context.Context, o TetherOptions) (*Tether, error) {
 	n := d.node
 	if n.life.Err() != nil {
 		return nil, redis.ErrClosed
 	}
-	conn, err := dialOverlapping(ctx, n, o, isUrgent)
+	endReservation := n.reserveDial()
+	conn, err := dialOverlapping(context.WithValue(ctx, dedicatedKey{}, true), n, o.Login, o.IsUrgent)
 	if err != nil {
+		endReservation()
 		return nil, err
 	}
 
@@ -62,37 +82,57 @@ func (d *Driver) OpenTether(ctx context.Context, o *redis.Options, timeout time.
 	for _, end := range []context.Context{ctx, n.life} {
 		m.stops = append(m.stops, context.AfterFunc(end, func() { _ = conn.Close() }))
 	}
-	login := *o
+	dialer := n.mainDialer()
+	var first *redis.Cmd
+	if dialer != nil && o.First != nil {
+		first = o.First()
+	}
+	login := *o.Login
 	if !n.borrowed {
 		login.OnConnect = nil // a check-in would reject a replica, whose INFO may be needed
 	}
-	if err := d.logInOn(ctx, conn, login); err != nil {
+	if err := d.logInOn(ctx, lentConn{conn, dialer}, login, first); err != nil {
+		endReservation()
 		_ = m.Close()
 		return nil, err
 	}
 
 	t := &Tether{
-		node: n, m: m, timeout: timeout, lacksName: !n.borrowed && !n.nameless.Load(),
+		node: n, m: m, timeout: o.Timeout, lacksName: !n.borrowed && !n.nameless.Load(),
+		dialer: dialer, endReservation: endReservation, first: first,
 		broken: make(chan struct{}), invalidated: make(chan struct{}, 1), calling: make(chan struct{}, 1),
 	}
 	go t.read()
 	return t, nil
 }
 
-// lentConn stays open when go-redis closes it.
-type lentConn struct{ net.Conn }
+// lentConn stays open when go-redis closes it, and outlasts a read's deadline on a busy server.
+type lentConn struct {
+	net.Conn
+	dialer *tlsDialer
+}
 
 func (lentConn) Close() error { return nil }
 
+func (c lentConn) Read(b []byte) (int, error) {
+	for asked := time.Now(); ; {
+		n, err := c.Conn.Read(b)
+		if !errors.Is(err, os.ErrDeadlineExceeded) || !c.dialer.keepsWaiting(asked) {
+			return n, err
+		}
+		_ = c.SetReadDeadline(time.Now().Add(dialEvery)) // a closed connection fails the read too
+	}
+}
+
 // logInOn leaves the setup of a connection to go-redis, which knows all the ways to log in.
-func (d *Driver) logInOn(ctx context.Context, conn net.Conn, o redis.Options) error {
-	o.Dialer = func(context.Context, string, string) (net.Conn, error) { return lentConn{conn}, nil }
+func (d *Driver) logInOn(ctx context.Context, conn lentConn, o redis.Options, first *redis.Cmd) error {
+	o.Dialer = func(context.Context, string, string) (net.Conn, error) { return conn, nil }
 	o.PoolSize = 1
 	client := redis.NewClient(&o)
 	defer client.Close()
 	client.AddHook(stageHook{node: d.node, topology: Single}) // keeps the reply of a full server
 
-	err := pingUntilLoaded(ctx, client)
+	err := pingUntilLoaded(ctx, client, first)
 	if err != nil && Classify(err) != Forbidden {
 		return err
 	}
@@ -102,11 +142,11 @@ func (d *Driver) logInOn(ctx context.Context, conn net.Conn, o redis.Options) er
 // pingUntilLoaded stays with a TLS server that loads its data, since a handshake for each try would slow that down.
 // It gives up after a while, and without TLS at once: the address may lead to an empty server by then, which waits
 // only briefly for holders.
-func pingUntilLoaded(ctx context.Context, client *redis.Client) error {
+func pingUntilLoaded(ctx context.Context, client *redis.Client, first *redis.Cmd) error {
 	const pause, patience = 100 * time.Millisecond, 2 * time.Second
 	isEncrypted := client.Options().TLSConfig != nil
-	for began := time.Now(); ; {
-		err := CatchHugeReply(func() error { return client.Ping(ctx).Err() })
+	for began := time.Now(); ; first = nil {
+		err := CatchHugeReply(func() error { return pingWith(ctx, client, first) })
 		if !redis.IsLoadingError(err) || !isEncrypted || time.Since(began) >= patience {
 			return err
 		}
@@ -118,14 +158,47 @@ func pingUntilLoaded(ctx context.Context, client *redis.Client) error {
 	}
 }
 
+// pingWith sends first, unless it is nil, behind the PING. An error reply to first stays in that command.
+func pingWith(ctx context.Context, client *redis.Client, first *redis.Cmd) error {
+	if first == nil {
+		return client.Ping(ctx).Err()
+	}
+	pipe := client.Pipeline()
+	ping := pipe.Ping(ctx)
+	_ = pipe.Process(ctx, first) // only queues it
+	_, err := pipe.Exec(ctx)
+	if _, isReply := errors.AsType[redis.Error](err); isReply && ping.Val() != "" {
+		return nil
+	}
+	return err
+}
+
+// FirstReply returns the command of [TetherOptions.First] with its reply, or nil if the caller has yet to send it.
+func (t *Tether) FirstReply() *redis.Cmd {
+	if t.first == nil || redis.IsLoadingError(t.first.Err()) {
+		return nil
+	}
+	return t.first
+}
+
 // Close closes the connection.
 func (t *Tether) Close() {
+	t.endReservation()
 	_ = t.m.Close()
 	<-t.broken
 }
 
 // Broken is closed when the connection has ended.
 func (t *Tether) Broken() <-chan struct{} { return t.broken }
+
+func (t *Tether) isBroken() bool {
+	select {
+	case <-t.broken:
+		return true
+	default:
+		return false
+	}
+}
 
 func (t *Tether) read() {
 	defer close(t.broken)
@@ -143,6 +216,11 @@ func (t *Tether) read() {
 		reply := tetherReply{err: err}
 		if len(words) > 0 {
 			reply.text = words[0]
+		}
+		if kind == '*' {
+			for _, word := range words {
+				reply.list = append(reply.list, word)
+			}
 		}
 		t.mu.Lock()
 		replies := t.replies
@@ -162,7 +240,10 @@ func (t *Tether) call(commands ...[]string) ([]tetherReply, error) {
 	t.replies = arrivals
 	t.mu.Unlock()
 
-	limit := time.AfterFunc(t.timeout, func() { _ = t.m.conn.Close() })
+	asked := time.Now()
+	returned := make(chan struct{})
+	defer close(returned)
+	limit := time.AfterFunc(t.timeout, func() { t.closeIfLost(asked, returned) })
 	defer limit.Stop()
 	if err := t.m.write(commands); err != nil {
 		_ = t.m.conn.Close()
@@ -178,6 +259,18 @@ func (t *Tether) call(commands ...[]string) ([]tetherReply, error) {
 		}
 	}
 	return replies, nil
+}
+
+// closeIfLost closes the connection once its overdue reply is no longer worth waiting for.
+func (t *Tether) closeIfLost(asked time.Time, returned <-chan struct{}) {
+	for t.dialer.keepsWaiting(asked) {
+		select {
+		case <-returned:
+			return
+		case <-time.After(dialEvery):
+		}
+	}
+	_ = t.m.conn.Close()
 }
 
 // Info returns the sections server and replication of INFO, or "" if the server rejects that. It fails only

@@ -5,22 +5,24 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
 )
 
 // A TLS handshake costs a server as much as hundreds of commands. If clients give up each one that has to wait, and
 // begin another, a restarted server does nothing else. So all TLS connections of a node to one address pass one
-// [gate]: those of the pool, of subscriptions, and those outside of both. A dial still ends with its context, but its
-// handshake goes on, and the next dial gets the connection. reconnect_conn.go does the same for the login.
+// [tlsDialer]: those of the pool, of subscriptions, and those outside of both.
 
-// handshakes has the gates of a node and its duplicates.
+// handshakes has the dialers of a node and its duplicates.
 type handshakes struct {
 	node *Node // whose Close ends them
 
+	main atomic.Pointer[tlsDialer] // that of a single server, or of the primary behind sentinels
+
 	mu      sync.Mutex
-	gates   map[string]*gate // by address
-	primary string           // the address that the sentinels have named last
+	dialers map[string]*tlsDialer // by address
+	primary string                // the address that the sentinels have named last
 }
 
 // AddLeases counts the valid leases that depend on the node, and takes a negative number for those that have ended.
@@ -29,19 +31,26 @@ func (n *Node) AddLeases(count int64) { n.leases.Add(count) }
 
 func (n *Node) hasLeases() bool { return n.leases.Load() > 0 || n.whole != nil && n.whole.hasLeases() }
 
-func (n *Node) gateTo(addr string) *gate {
+// mainDialer is nil before the first dial, without TLS, and for a cluster.
+func (n *Node) mainDialer() *tlsDialer { return n.handshakes.main.Load() }
+
+func (n *Node) dialerTo(addr string) *tlsDialer {
 	h := n.handshakes
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if g := h.gates[addr]; g != nil {
-		return g
+	if d := h.dialers[addr]; d != nil {
+		return d
 	}
-	// Where servers get a new address with each start, there would be ever more. A forgotten gate empties by itself.
-	if h.gates == nil || len(h.gates) >= maxServers {
-		h.gates = make(map[string]*gate)
+	// Where servers get a new address with each start, there would be ever more. A forgotten dialer empties by itself.
+	if h.dialers == nil || len(h.dialers) >= maxServers {
+		h.dialers = make(map[string]*tlsDialer)
 	}
-	h.gates[addr] = newGate(h.node)
-	return h.gates[addr]
+	d := newTLSDialer(h.node)
+	h.dialers[addr] = d
+	if n.topology == Single || addr == h.primary {
+		h.main.Store(d)
+	}
+	return d
 }
 
 // primaryNetwork stands for "tcp" in a dial to the primary behind sentinels. go-redis has one dialer for that and for
@@ -54,19 +63,19 @@ var errSwitched = errors.New("the sentinels have named another primary")
 func (n *Node) followingPrimary(dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		if network == primaryNetwork {
-			n.handshakes.notePrimary(addr)
+			n.handshakes.switchPrimary(addr)
 			network = "tcp"
 		}
 		return dial(ctx, network, addr)
 	}
 }
 
-func (h *handshakes) notePrimary(addr string) {
+func (h *handshakes) switchPrimary(addr string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if former := h.gates[h.primary]; former != nil && addr != h.primary {
+	if former := h.dialers[h.primary]; former != nil && addr != h.primary {
 		former.end(errSwitched)
-		delete(h.gates, h.primary)
+		delete(h.dialers, h.primary)
 	}
 	h.primary = addr
 }

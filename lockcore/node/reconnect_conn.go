@@ -1,187 +1,173 @@
 package node
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"errors"
+	"io"
 	"net"
 	"os"
-	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// connState is how far a [newConn] has come.
-type connState int
-
 const (
-	connUnused      connState = iota
-	connAwaitsLogin           // one command of the login was sent, and no byte of its reply has come
-	connLoggingIn             // all commands so far belong to the login, and have their replies
-	connAwaitsFirst           // something else was sent, so the connection is its user's for good
-	connServing
-	connGone // closed, or back with the gate
+	// maxSpares are enough for a Locker's pool, watch and subscription. More would take places near maxclients.
+	maxSpares = 3
+	// longestLogin is the number of replies after which a connection has certainly served a request.
+	longestLogin = 8
 )
 
-// newConn is a connection from a [gate]. go-redis closes a connection whose login times out, and one that it has
-// dialed only as a test. Both go back to the gate instead.
-//
-// No reply can reach the wrong request that way. Only a connection that has carried nothing but the login goes back,
-// with at most one reply outstanding, which the gate discards. Its former user can no longer read or write.
-type newConn struct {
-	net.Conn
-	gate  *gate
-	setup *setup
-
-	isServing atomic.Bool // spares requests the mutex
-	mu        sync.Mutex
-	state     connState
+// keepSpare keeps a connection for the next dial, until it expires.
+func (d *tlsDialer) keepSpare(s *setup) {
+	ctx, cancel := context.WithDeadline(d.life, s.expires)
+	stop := context.AfterFunc(ctx, func() { _ = s.conn.Close() })
+	s.keep = func() bool {
+		defer cancel()
+		return stop()
+	}
+	select {
+	case d.spares <- s:
+	default:
+		cancel()
+	}
 }
 
-func (c *newConn) Write(b []byte) (int, error) {
-	if c.isServing.Load() {
-		return c.Conn.Write(b)
+// prepareSpare replaces a wasted connection after the pause, unless a dial has begun a setup by then. Otherwise a
+// request whose time suffices for a handshake or for a login, but not for both, would never succeed.
+func (d *tlsDialer) prepareSpare(pause time.Duration) {
+	wasted := time.Now()
+	select {
+	case <-time.After(pause + dialEvery):
+	case <-d.life.Done():
 	}
 
-	c.mu.Lock()
-	isInLogin := c.state == connUnused || c.state == connLoggingIn
-	switch {
-	case c.state == connGone:
-		c.mu.Unlock()
-		return 0, net.ErrClosed
-	case isInLogin && time.Now().Before(c.setup.expires) && isLoginCommand(b):
-		c.state = connAwaitsLogin
-		c.setup.asked = time.Now()
-	case c.state != connServing:
-		c.state = connAwaitsFirst
+	d.mu.Lock()
+	c := d.latest
+	isReplaced := !d.heldFrom.Before(wasted) || len(d.pending) > 0
+	d.mu.Unlock()
+	if isReplaced {
+		return
 	}
-	c.mu.Unlock()
+	ctx, cancel := context.WithTimeout(d.life, d.limit)
+	defer cancel()
+	own, _ := d.begin(ctx, c) // the next request meets the same error
+	own.leave()
+}
+
+// takeSpare returns nil if there is none that the server has left open.
+func (d *tlsDialer) takeSpare() *setup {
+	for {
+		select {
+		case s := <-d.spares:
+			switch {
+			case !s.keep():
+			case s.generation != d.generation(): // it may lead to the former primary
+			case isOpenAndQuiet(s.conn):
+				return s
+			default:
+				d.recordFailure(io.EOF)
+			}
+			_ = s.raw.Close()
+		default:
+			return nil
+		}
+	}
+}
+
+// isOpenAndQuiet has to read, since the session tickets of TLS 1.3 look like data on the socket.
+func isOpenAndQuiet(conn net.Conn) bool {
+	const patience = 2 * time.Millisecond // with a deadline that has passed, nothing would be read
+	if conn.SetReadDeadline(time.Now().Add(patience)) != nil {
+		return false
+	}
+	_, err := conn.Read(make([]byte, 1))
+	return errors.Is(err, os.ErrDeadlineExceeded) && conn.SetDeadline(time.Time{}) == nil
+}
+
+func (d *tlsDialer) handOut(s *setup) net.Conn {
+	return withSocket(&dialedConn{Conn: s.conn, dialer: d, setup: s}, s.raw)
+}
+
+// The states of a [dialedConn].
+const (
+	connUnused int32 = iota
+	connIdle
+	connAwaitsReply
+	connOverdue // a read has timed out while it awaited a reply
+	connClosed  // for its user; it may be a spare again
+)
+
+// dialedConn reports its failures to the dialer. If it is closed before its first use, it becomes a spare again:
+// after an outage, go-redis dials once only as a test.
+type dialedConn struct {
+	net.Conn
+	dialer *tlsDialer
+	setup  *setup
+
+	state   atomic.Int32
+	replies atomic.Int64
+}
+
+// claim reports whether the connection is its user's, which it then stays.
+func (c *dialedConn) claim() bool {
+	c.state.CompareAndSwap(connUnused, connIdle)
+	return c.state.Load() != connClosed
+}
+
+func (c *dialedConn) Write(b []byte) (int, error) {
+	if !c.claim() {
+		return 0, net.ErrClosed
+	}
+	c.state.Store(connAwaitsReply)
 	return c.Conn.Write(b)
 }
 
-func (c *newConn) Read(b []byte) (int, error) {
-	if c.isServing.Load() {
-		n, err := c.Conn.Read(b)
-		if err != nil {
-			c.gate.pace.noteTrouble(err)
-		}
-		return n, err
-	}
-	if !c.beginRead() {
+func (c *dialedConn) Read(b []byte) (int, error) {
+	if !c.claim() {
 		return 0, net.ErrClosed
 	}
-
 	n, err := c.Conn.Read(b)
-	hasTimedOut := errors.Is(err, os.ErrDeadlineExceeded)
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	switch {
-	case c.state == connAwaitsLogin && n > 0:
-		c.state = connLoggingIn
-		c.gate.pace.noteLogin(c.setup)
-	case c.state == connAwaitsLogin && hasTimedOut:
-		c.state = connGone
-		c.gate.awaitLogin(c.setup)
-	case c.state == connAwaitsFirst && n > 0:
-		c.state = connServing
-		c.isServing.Store(true)
-		c.gate.pace.noteServed()
-	case c.state == connAwaitsFirst && hasTimedOut:
-		c.gate.pace.noteWasted()
-	case c.state != connGone && err != nil && !hasTimedOut:
-		c.gate.pace.noteTrouble(err)
+	case n > 0:
+		isReply := c.state.Swap(connIdle) != connIdle
+		if isReply && c.replies.Add(1) == longestLogin {
+			c.dialer.recordService()
+		}
+	case errors.Is(err, os.ErrDeadlineExceeded): // the user may still wait, so only Close reports it
+		c.state.CompareAndSwap(connAwaitsReply, connOverdue)
+	case err != nil && c.state.Load() != connClosed:
+		c.dialer.recordFailure(err)
 	}
 	return n, err
 }
 
-// beginRead reports whether the connection is still its user's.
-func (c *newConn) beginRead() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.state == connUnused {
-		c.state = connAwaitsFirst // Close has to end this read
-	}
-	return c.state != connGone
-}
-
-// stopHoldingIfIdle is for a connection that lies in the pool unused, since its request has ended or found another.
-func (c *newConn) stopHoldingIfIdle() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.state != connAwaitsLogin && c.state != connGone {
-		c.gate.pace.finish(c.setup, nil)
-	}
-}
-
-func (c *newConn) Close() error {
-	c.mu.Lock()
-	was := c.state
-	c.state = connGone
-	c.mu.Unlock()
-	switch was {
-	case connGone:
+func (c *dialedConn) Close() error {
+	switch was := c.state.Swap(connClosed); {
+	case was == connClosed:
 		return nil
-	case connUnused:
-		c.gate.keepSpare(c.setup)
+	case was == connUnused:
+		c.dialer.finish(c.setup, nil, true)
 		return nil
+	case was != connOverdue:
+	case c.replies.Load() < longestLogin:
+		c.dialer.recordWaste()
+	default:
+		c.dialer.recordFailure(os.ErrDeadlineExceeded)
 	}
-	c.gate.pace.finish(c.setup, nil)
 	return c.Conn.Close()
 }
 
-func (c *newConn) SetDeadline(t time.Time) error     { return c.setDeadline(c.Conn.SetDeadline, t) }
-func (c *newConn) SetReadDeadline(t time.Time) error { return c.setDeadline(c.Conn.SetReadDeadline, t) }
-func (c *newConn) SetWriteDeadline(t time.Time) error {
+func (c *dialedConn) SetDeadline(t time.Time) error { return c.setDeadline(c.Conn.SetDeadline, t) }
+func (c *dialedConn) SetReadDeadline(t time.Time) error {
+	return c.setDeadline(c.Conn.SetReadDeadline, t)
+}
+func (c *dialedConn) SetWriteDeadline(t time.Time) error {
 	return c.setDeadline(c.Conn.SetWriteDeadline, t)
 }
 
-func (c *newConn) setDeadline(set func(time.Time) error, t time.Time) error {
-	if !c.isServing.Load() && c.isGone() {
+func (c *dialedConn) setDeadline(set func(time.Time) error, t time.Time) error {
+	if c.state.Load() == connClosed {
 		return net.ErrClosed
 	}
 	return set(t)
-}
-
-func (c *newConn) isGone() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.state == connGone
-}
-
-// isLoginCommand reports whether a write is exactly one command, which leaves no state that the next login would mind.
-func isLoginCommand(b []byte) bool {
-	rest := bytes.NewReader(b)
-	m := monitor{Reader: bufio.NewReader(rest)}
-	_, words, err := m.readReply() // a command has the form of a reply
-	if err != nil || len(words) == 0 || m.Buffered()+rest.Len() > 0 {
-		return false
-	}
-	switch strings.ToLower(words[0]) {
-	case "hello", "auth", "select", "ping", "eval", "info": // the last two are a Locker's check-in
-		return true
-	case "client":
-		return len(words) > 1 && strings.EqualFold(words[1], "setname")
-	}
-	return false
-}
-
-// discardReply reads the one reply that is outstanding. An error reply will do, since the login is repeated.
-func discardReply(ctx context.Context, s *setup) error {
-	if err := s.conn.SetDeadline(time.Time{}); err != nil {
-		return err
-	}
-	stop := context.AfterFunc(ctx, func() { _ = s.raw.Close() })
-	m := monitor{Reader: bufio.NewReader(s.conn)}
-	kind, _, err := m.readReply()
-	switch {
-	case !stop():
-		return ctx.Err()
-	case m.Buffered() > 0:
-		return errNoReply
-	case kind == '-':
-		return nil
-	}
-	return err
 }

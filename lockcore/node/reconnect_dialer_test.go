@@ -27,10 +27,14 @@ import (
 type echoServer struct {
 	before      func(command string) // may be nil
 	primaryPort atomic.Int32
+	lifetime    atomic.Int64 // of a new connection, as a time.Duration; 0 for no end
 }
 
 func (s *echoServer) dial(context.Context) (net.Conn, error) {
 	client, server := net.Pipe()
+	if lifetime := s.lifetime.Load(); lifetime > 0 {
+		time.AfterFunc(time.Duration(lifetime), func() { _ = server.Close() })
+	}
 	go func() {
 		defer server.Close()
 		for r := bufio.NewReader(server); ; {
@@ -212,13 +216,14 @@ func TestALateConnectionServesTheNextRequest(t *testing.T) {
 			if err := s.echo(); err != nil {
 				s.t.Error(err)
 			}
-			s.wantHandshakes(1)
+			// Nothing shows beforehand that a login will be late, so the first one costs its connection.
+			s.wantHandshakes(map[node.Stage]int{node.TLS: 1, node.Hello: 2}[stage])
 		})
 	}
 }
 
-func TestOnlyALateLoginKeepsItsConnection(t *testing.T) {
-	for slow, handshakes := range map[string]int{"hello": 1, "select": 1, "client": 1, "eval": 1, "echo": 2} {
+func TestAConnectionThatHasTimedOutServesNoOtherRequest(t *testing.T) {
+	for _, slow := range []string{"hello", "select", "client", "eval", "echo"} {
 		playTLS(t, func(s *tlsScene) {
 			node.DriverOf(s.node).OnConnect(func(ctx context.Context, cn *redis.Conn) error {
 				return cn.Eval(ctx, "check-in", nil).Err()
@@ -232,7 +237,7 @@ func TestOnlyALateLoginKeepsItsConnection(t *testing.T) {
 			if s.echo() == nil || s.echo() != nil || s.echo() != nil {
 				s.t.Errorf("a slow %s did not fail exactly the first request", slow)
 			}
-			s.wantHandshakes(handshakes)
+			s.wantHandshakes(2)
 		})
 	}
 }
@@ -240,13 +245,13 @@ func TestOnlyALateLoginKeepsItsConnection(t *testing.T) {
 func TestAPipelineThatTimesOutLosesItsConnection(t *testing.T) {
 	playTLS(t, func(s *tlsScene) {
 		s.server.before = func(command string) {
-			if command == "ping" {
+			if command == "get" {
 				time.Sleep(1500 * time.Millisecond)
 			}
 		}
 		pipe := s.node.Client().Pipeline()
-		pipe.Ping(s.t.Context())
-		pipe.Ping(s.t.Context())
+		pipe.Get(s.t.Context(), "a")
+		pipe.Get(s.t.Context(), "b")
 		_, err := pipe.Exec(s.t.Context())
 		if node.Classify(err) != node.TimedOut || s.echo() != nil {
 			s.t.Errorf("the pipeline returned %v, or the next request failed", err)
@@ -267,7 +272,9 @@ func TestAllKindsOfConnectionShareOneHandshakeAfterAFailure(t *testing.T) {
 			others.Go(func() { _ = s.node.CheckReset(ctx) })
 			others.Go(func() {
 				options := &redis.Options{Dialer: client.Options().Dialer, Addr: "127.0.0.1:1", ContextTimeoutEnabled: true, MaxRetries: -1}
-				_, _ = node.DriverOf(s.node).OpenTether(ctx, options, time.Second, func() bool { return true })
+				_, _ = node.DriverOf(s.node).OpenTether(ctx, node.TetherOptions{
+					Login: options, Timeout: time.Second, IsUrgent: func() bool { return true },
+				})
 			})
 			s.burst(20, func(error) {})
 			others.Wait()
@@ -283,7 +290,7 @@ func TestAHealthyServerGetsHandshakesSideBySide(t *testing.T) {
 			s.Set(distant)
 			if hadOutage {
 				s.outage(distant)
-				_ = s.echo()
+				_ = s.node.Ping(s.t.Context())
 			}
 			began := time.Now()
 			s.burst(20, func(err error) {
@@ -357,10 +364,10 @@ func TestALeaseGetsANewHandshakeEachSecondBesideTheSilentOnes(t *testing.T) {
 
 // The server is slow once, and then closes a connection, as in a restart. Its proxy stays silent on the next one.
 func TestAWaitingHolderStopsSparingAServerThatHangsUp(t *testing.T) {
-	for stage, commands := range map[string][]string{"in the login": {"ping"}, "later": {"get", "ping"}} {
+	for stage, commands := range map[string][]string{"at once": {"quit"}, "later": {"get", "quit"}} {
 		playTLS(t, func(s *tlsScene) {
 			s.server.before = func(command string) {
-				if command == "ping" {
+				if command == "quit" {
 					runtime.Goexit()
 				}
 			}
@@ -384,16 +391,16 @@ func TestAWaitingHolderStopsSparingAServerThatHangsUp(t *testing.T) {
 
 func TestAHolderStopsSparingAServerThatHasClosedASpare(t *testing.T) {
 	playTLS(t, func(s *tlsScene) {
-		s.Proxy = tlstest.New(s.t, func(context.Context) (net.Conn, error) { return nil, io.EOF })
-		s.open("rediss://127.0.0.1:1", s.Dial, s.Client)
+		s.server.lifetime.Store(int64(100 * time.Millisecond))
 		s.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
 		s.dial(time.Second)
 		time.Sleep(time.Second)
+		s.server.lifetime.Store(0)
 		s.wantUrgency()
 	})
 }
 
-// becomeBusy leaves the node with a late reply, and without a connection that the gate knows.
+// becomeBusy leaves the node with a late reply, and without a pending setup.
 func (s *tlsScene) becomeBusy() {
 	s.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
 	if !s.retry(3 * time.Second) {
@@ -495,11 +502,56 @@ func TestADistantServerDoesNotCountAsBusy(t *testing.T) {
 		s.Set(tlstest.Conduct{RoundTrip: 300 * time.Millisecond})
 		ctx, cancel := context.WithTimeout(s.t.Context(), 1300*time.Millisecond)
 		defer cancel()
-		if s.node.Ping(ctx) == nil || s.echo() != nil {
-			s.t.Error("the first request did not fail, or the second did")
+		if s.node.Ping(ctx) == nil || !s.retry(3*time.Second) {
+			s.t.Error("the first request did not fail, or the next ones did")
+		}
+		s.wantHandshakes(2)
+		s.wantUrgency()
+	})
+}
+
+// A handshake with its PING takes three round trips, and the login with the request four.
+func TestARequestWithTimeOnlyForALoginSucceedsInTheEnd(t *testing.T) {
+	for _, interval := range []time.Duration{time.Second, 5 * time.Second} {
+		playTLS(t, func(s *tlsScene) {
+			const roundTrip = 200 * time.Millisecond
+			s.Set(tlstest.Conduct{RoundTrip: roundTrip})
+			for range 2 {
+				ctx, cancel := context.WithTimeout(s.t.Context(), 4*roundTrip+roundTrip/2)
+				err := s.node.Ping(ctx)
+				cancel()
+				if err == nil {
+					return
+				}
+				time.Sleep(interval)
+			}
+			s.t.Errorf("no request has succeeded at an interval of %v", interval)
+		})
+	}
+}
+
+func TestAConnectionThatHasBecomeASpareIsOutOfItsFormerUsersReach(t *testing.T) {
+	playTLS(t, func(s *tlsScene) {
+		former := s.dial(time.Second)
+		_ = former.Close()
+		if err := s.echo(); err != nil {
+			s.t.Fatal(err)
+		}
+
+		_, writeErr := former.Write([]byte("*1\r\n$4\r\nPING\r\n"))
+		_, readErr := former.Read(make([]byte, 1))
+		past := time.Now().Add(-time.Second)
+		errs := []error{writeErr, readErr, former.SetDeadline(past), former.SetReadDeadline(past), former.SetWriteDeadline(past)}
+		for i, err := range errs {
+			if !errors.Is(err, net.ErrClosed) {
+				s.t.Errorf("call %d returned %v", i, err)
+			}
+		}
+		_ = former.Close()
+		if err := s.echo(); err != nil {
+			s.t.Error(err)
 		}
 		s.wantHandshakes(1)
-		s.wantUrgency()
 	})
 }
 
@@ -561,6 +613,9 @@ func TestThePauseAfterATimeoutDoublesUntilAReply(t *testing.T) {
 
 		isWell.Store(true)
 		s.retry(5 * time.Second)
+		for range 10 { // more replies than a login has
+			_ = s.echo()
+		}
 		isWell.Store(false)
 		_ = s.echo()
 		_ = s.echo()
@@ -619,18 +674,11 @@ func TestFewSparesAreKeptAndNotForLong(t *testing.T) {
 
 func TestASpareThatTheServerHasClosedFailsNoRequest(t *testing.T) {
 	playTLS(t, func(s *tlsScene) {
-		var isBack atomic.Bool
-		s.Proxy = tlstest.New(s.t, func(ctx context.Context) (net.Conn, error) {
-			if !isBack.Load() {
-				return nil, io.EOF
-			}
-			return s.server.dial(ctx)
-		})
-		s.open("rediss://127.0.0.1:1", s.Dial, s.Client)
+		s.server.lifetime.Store(int64(100 * time.Millisecond))
 		s.Set(tlstest.Conduct{BeforeTLS: 2 * time.Second})
 		_ = s.echo()
 		time.Sleep(2 * time.Second)
-		isBack.Store(true)
+		s.server.lifetime.Store(0)
 		s.Set(tlstest.Conduct{})
 		if err := s.echo(); err != nil {
 			s.t.Error(err)

@@ -21,9 +21,9 @@ const (
 
 // overlappingDials makes one connection. Only the goroutine that calls run uses its fields.
 type overlappingDials struct {
-	dial          func(context.Context) (net.Conn, error)
-	limit         time.Duration // of each dial
-	asksSentinels bool          // for the address, before each dial
+	dial         func(context.Context) (net.Conn, error)
+	limit        time.Duration // of each dial
+	mayWaitFirst bool          // for the sentinels to name the address, or for its turn in a [tlsDialer]
 
 	inFlight []*dialAttempt // oldest first, until they have returned
 	chosen   *dialAttempt   // the first that has connected, which alone goes on to TLS
@@ -35,7 +35,7 @@ type overlappingDials struct {
 type dialAttempt struct {
 	cancel      context.CancelFunc
 	isAbandoned bool
-	hasAddress  atomic.Bool
+	hasStarted  atomic.Bool
 }
 
 func (a *dialAttempt) abandon() {
@@ -62,10 +62,10 @@ func dialOverlapping(ctx context.Context, n *Node, o *redis.Options, isUrgent fu
 	d := overlappingDials{
 		dial: func(ctx context.Context) (net.Conn, error) { return o.Dialer(ctx, network, o.Addr) },
 		// The dialer of a failover client asks the sentinels first.
-		limit:         2*n.options.DialTimeout + n.timeout,
-		asksSentinels: n.topology == Sentinel,
-		connected:     make(chan *dialAttempt),
-		returned:      make(chan dialResult),
+		limit:        2*n.options.DialTimeout + n.timeout,
+		mayWaitFirst: n.topology == Sentinel || o.TLSConfig != nil && !n.borrowed,
+		connected:    make(chan *dialAttempt),
+		returned:     make(chan dialResult),
 	}
 	return d.run(ctx, isUrgent)
 }
@@ -101,10 +101,11 @@ func (d *overlappingDials) run(ctx context.Context, isUrgent func() bool) (net.C
 
 // mayBegin allows only one lookup at a time. go-redis queues them, and one that is canceled in that queue closes the
 // subscription that an earlier one has made. The client would then miss the next failover, and stay on the old primary.
+// Dials that wait for their turn would all begin a handshake when that comes.
 func (d *overlappingDials) mayBegin() bool {
-	lacksAddress := func(a *dialAttempt) bool { return !a.hasAddress.Load() }
-	isLookingUp := d.asksSentinels && slices.ContainsFunc(d.inFlight, lacksAddress)
-	return d.chosen == nil && len(d.inFlight) < maxDials && !isLookingUp
+	hasNotStarted := func(a *dialAttempt) bool { return !a.hasStarted.Load() }
+	isWaiting := d.mayWaitFirst && slices.ContainsFunc(d.inFlight, hasNotStarted)
+	return d.chosen == nil && len(d.inFlight) < maxDials && !isWaiting
 }
 
 // isFinal reports whether a dial's result is that of all. A reply, such as a sentinel's error, is the caller's to judge.
@@ -142,7 +143,7 @@ func (d *overlappingDials) begin(all context.Context) {
 
 	// A dialer includes TLS, and may be the program's. Through these hooks, net.Dialer reports the connection before that.
 	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		ConnectStart: func(_, _ string) { a.hasAddress.Store(true) },
+		ConnectStart: func(_, _ string) { a.hasStarted.Store(true) },
 		ConnectDone: func(_, _ string, err error) {
 			if err == nil {
 				d.reportConnected(ctx, a)
@@ -160,6 +161,19 @@ func (d *overlappingDials) begin(all context.Context) {
 			}
 		}
 	}()
+}
+
+// dialTraced calls the hooks of [overlappingDials.begin] itself. A program's dialer may call none, and net.Dialer
+// calls them only after the lookup of the name, which can lose packets too.
+func dialTraced(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
+	trace := httptrace.ContextClientTrace(ctx)
+	if trace == nil || trace.ConnectStart == nil || trace.ConnectDone == nil {
+		return dial(ctx)
+	}
+	trace.ConnectStart("", "")
+	conn, err := dial(ctx)
+	trace.ConnectDone("", "", err)
+	return conn, err
 }
 
 // reportConnected returns once the dial is the chosen one, or has been canceled.

@@ -11,10 +11,10 @@ import (
 
 // A holder waits long for a busy server, but the connection that it waits for may have been lost in an empty restart,
 // behind a host or proxy that closes nothing. A probe tells the two apart: it queues like a handshake, but costs the
-// server no key exchange. If the server replies at once and the older connections stay silent, those are lost.
+// server no key exchange.
 
 const (
-	// probeLimit is the time for a probe's reply, which is enough for a round trip of 300 ms.
+	// probeLimit is the time for a quick reply, which is enough for a round trip of 300 ms.
 	probeLimit = 350 * time.Millisecond
 	// acceptTime is the least time that a server gets to accept a connection.
 	acceptTime = 150 * time.Millisecond
@@ -45,31 +45,74 @@ func hopelessHello(serverName string) []byte {
 	return append(handshakeRecord, sized(clientHello, hello)...)
 }
 
-// probe takes two replies. Redis gives the first while it accepts connections, and serves no others meanwhile. The
-// second hello is sent on a connection that it has accepted already, so that it waits behind those.
-func (g *gate) probe(c connector) {
-	took, isInTime := g.sendProbe(c, 0)
-	if !isInTime {
-		return
-	}
-	_, isInTime = g.sendProbe(c, max(acceptTime, 2*took))
-	if isInTime {
-		g.pace.noteIdle()
+// probeIfOverdue sends a holder's probe in place of the handshake that it would begin each second. It requires d.mu.
+func (d *tlsDialer) probeIfOverdue(silentSince time.Time) {
+	isOverdue := time.Since(silentSince) >= urgentHold && time.Since(d.probedAt) >= urgentHold
+	if isOverdue && d.node.hasLeases() && d.state().mayHaveQueue() {
+		d.probedAt = time.Now()
+		go d.probe(d.latest)
 	}
 }
 
+// probe allows one more handshake if the server replies while older connections stay silent.
+func (d *tlsDialer) probe(c connector) {
+	began := time.Now()
+	took, hasReply := d.sendProbe(c, 0)
+	if !hasReply {
+		return
+	}
+	if d.currentState() != serverBusy {
+		d.awaitEndOfQueue(took)
+	} else if !d.confirmIdle(c, took) {
+		return
+	}
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if began.After(d.lostBefore) {
+		d.lostBefore = began
+	}
+	d.pausedUntil = time.Time{}
+	d.wakeDials()
+}
+
+// awaitEndOfQueue gives older connections as long again as a late probe has taken, since Redis serves them only
+// when no more connections queue. Later probes leave the queue at the same time, and so wait for that too.
+func (d *tlsDialer) awaitEndOfQueue(took time.Duration) {
+	d.mu.Lock()
+	if took > max(urgentHold, time.Until(d.queueEnd)) {
+		d.queueEnd = time.Now().Add(took)
+	}
+	wait := time.Until(d.queueEnd)
+	d.mu.Unlock()
+
+	select {
+	case <-time.After(wait):
+	case <-d.life.Done():
+	}
+}
+
+// confirmIdle requires two quick replies of a busy server. Redis gives the first while it accepts connections, and
+// serves no others meanwhile. The second hello is sent on a connection that it has accepted, so that it waits behind those.
+func (d *tlsDialer) confirmIdle(c connector, first time.Duration) bool {
+	if first > probeLimit {
+		return false
+	}
+	second, hasReply := d.sendProbe(c, max(acceptTime, 2*first))
+	return hasReply && second <= probeLimit
+}
+
 // sendProbe dials, waits for delay, and returns how long the server then takes to reply.
-func (g *gate) sendProbe(c connector, delay time.Duration) (took time.Duration, isInTime bool) {
-	dialing, cancel := context.WithTimeout(g.life, urgentHold)
+func (d *tlsDialer) sendProbe(c connector, delay time.Duration) (took time.Duration, hasReply bool) {
+	dialing, cancel := context.WithTimeout(d.life, urgentHold)
 	defer cancel()
-	raw, err := c.dial(dialing)
+	raw, err := d.dial(dialing, c)
 	if err != nil {
-		g.pace.noteTrouble(err)
 		return 0, false
 	}
 	defer raw.Close()
 
-	waiting, cancel := context.WithTimeout(g.life, delay+probeLimit)
+	waiting, cancel := context.WithTimeout(d.life, d.limit)
 	defer cancel()
 	stop := context.AfterFunc(waiting, func() { _ = raw.Close() })
 	select {

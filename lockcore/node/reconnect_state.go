@@ -3,51 +3,54 @@ package node
 import (
 	"context"
 	"errors"
-	"maps"
 	"math/rand/v2"
-	"net"
-	"sync"
+	"slices"
 	"time"
 )
 
 const (
-	// A proxy may accept a connection and stay silent, so a pending one cannot hold the next back until it expires.
+	// A proxy may accept a connection and stay silent, so a pending setup cannot hold the next back until it expires.
 	// It does so for urgentHold while a lease is valid. Otherwise each pending one does so for calmHold.
 	urgentHold = time.Second
 	calmHold   = 3 * time.Second
 	// The pause after a timeout doubles between these two, and is up to half shorter by chance.
 	firstTimeoutPause   = 250 * time.Millisecond
 	longestTimeoutPause = 4 * time.Second
-	// busyTime is how long a server counts as busy after it has taken more than urgentHold for one reply.
-	busyTime = 10 * time.Second
+	// queueTime is how long a refusal or a late reply shows that the server may have a queue of handshakes.
+	queueTime = 10 * time.Second
+	// nearbyRoundTrip limits the refusals that count so. A probe costs two round trips more than a new handshake,
+	// which a distant holder cannot spare after an empty restart.
+	nearbyRoundTrip = 30 * time.Millisecond
 )
 
-// pace decides when a [gate] may begin a handshake. It holds nobody back while the server is healthy. From a failure
-// until a login has a reply in time, it allows one at a time.
-type pace struct {
-	node *Node
+// dialerState is what a [tlsDialer] assumes of its server.
+type dialerState int
 
-	mu          sync.Mutex
-	changed     *change
-	pending     map[*setup]bool // the connections that await TLS or the first reply to their login
-	stage       Stage           // what the last of them awaits
-	heldFrom    time.Time       // the last accept, or late reply
-	hasFailed   bool            // since the last login that had its reply in time
-	pause       time.Duration   // the limit of the last pause
-	pausedUntil time.Time
+const (
+	// serverHealthy: setups run side by side, and end with the handshake.
+	serverHealthy dialerState = iota
+	// serverInDoubt lasts from a failure until a PING has its reply in time. Setups run one at a time.
+	serverInDoubt
+	// serverStarting is serverInDoubt for a holder whose dial was just refused. Silence may be the queue of a new server.
+	serverStarting
+	// serverBusy follows a late reply. Silence may be a queue, and a Locker also keeps open connections whose reply is late.
+	serverBusy
+)
+
+func (s dialerState) mayHaveQueue() bool { return s == serverStarting || s == serverBusy }
+
+// history has the events from which the state follows.
+type history struct {
+	hasFailed   bool // since the last PING that had its reply in time
+	refusedAt   time.Time
 	busyUntil   time.Time
+	heldFrom    time.Time     // the last accept, or late reply
+	lostBefore  time.Time     // what has been silent since before this time is lost
+	pause       time.Duration // the limit of the last pause
+	pausedUntil time.Time
 	probedAt    time.Time
+	queueEnd    time.Time // see awaitEndOfQueue
 	yieldUntil  time.Time // see [Yielding]
-}
-
-// change wakes the dials that wait for their turn.
-type change struct {
-	happened chan struct{}
-	failure  error // of a handshake, which all of them would meet one after the other
-}
-
-func newPace(n *Node) *pace {
-	return &pace{node: n, changed: &change{happened: make(chan struct{})}, pending: make(map[*setup]bool), stage: TLS}
 }
 
 type yieldingKey struct{}
@@ -58,235 +61,267 @@ func Yielding(ctx context.Context) context.Context {
 	return context.WithValue(ctx, yieldingKey{}, true)
 }
 
-// turn returns how long a dial must wait before it begins a handshake, unless something changes.
-func (p *pace) turn(ctx context.Context, hasBegunOne bool) (time.Duration, *change) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	wait := p.wait(ctx)
+// currentState takes a dialer that may be nil.
+func (d *tlsDialer) currentState() dialerState {
+	if d == nil {
+		return serverHealthy
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.state()
+}
+
+// turn returns how long a dial must wait before it begins a setup, unless something changes.
+func (d *tlsDialer) turn(ctx context.Context, hasBegunOne bool) (time.Duration, *change) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	wait := d.wait(ctx)
 	if hasBegunOne {
-		wait = max(wait, p.held())
+		wait = max(wait, d.heldBySetups())
 	}
-	return wait, p.changed
+	if wait > 0 && len(d.pending) > 0 {
+		d.probeIfOverdue(d.heldFrom)
+	}
+	return wait, d.changed
 }
 
-// admit reports whether a handshake may begin on an accepted connection.
-func (p *pace) admit(ctx context.Context, s *setup) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.wait(ctx) > 0 {
+// keepsWaiting reports whether an open connection should still wait for the reply to a request that was sent
+// at asked, although its timeout has passed. d may be nil.
+func (d *tlsDialer) keepsWaiting(asked time.Time) bool {
+	if d == nil {
 		return false
 	}
-	p.pending[s] = true
-	p.stage = TLS
-	p.heldFrom = s.accepted
-	p.yieldIfBusy()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.state() != serverBusy || d.held(asked, 1) <= 0 {
+		return false
+	}
+	d.probeIfOverdue(asked)
 	return true
 }
 
-// admitProbe reports whether a probe is to begin, see reconnect_probe.go. It stands in for a holder's handshake each second.
-func (p *pace) admitProbe() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.isHolderOverdue() || time.Since(p.probedAt) < urgentHold {
+// admit reports whether a setup may begin on an accepted connection.
+func (d *tlsDialer) admit(ctx context.Context, s *setup, c connector) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.spares) > 0 || d.wait(ctx) > 0 {
 		return false
 	}
-	p.probedAt = time.Now()
+	d.pending = append(d.pending, s)
+	d.heldFrom = s.accepted
+	d.latest = c
+	d.yieldIfBusy()
 	return true
 }
 
-// noteIdle follows probes that had their replies at once. It allows only one handshake, since they can mislead.
-func (p *pace) noteIdle() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.isHolderOverdue() {
-		p.heldFrom = time.Time{}
-		p.pausedUntil = time.Time{}
-		p.wakeDials()
+// admitPing reports whether a setup goes on after its handshake.
+func (d *tlsDialer) admitPing(s *setup) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.state() == serverHealthy {
+		return false
 	}
+	s.awaits = Hello
+	return true
 }
 
-// noteReply follows a handshake, or the reply to a login that was given up.
-func (p *pace) noteReply(s *setup) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.stage = Hello
-	if time.Since(s.asked) > urgentHold { // a whole login takes that long at a distance, however idle the server is
-		p.heldFrom = time.Now()
-		p.busyUntil = time.Now().Add(busyTime)
-		p.yieldIfBusy()
+// finish ends a setup. A spare is stored under the mutex, so that no dial finds it in neither place.
+func (d *tlsDialer) finish(s *setup, err error, isSpare bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	defer d.wakeDials()
+	if isSpare {
+		d.keepSpare(s)
 	}
-}
 
-// shelve ends the wait for a connection, which put makes a spare. No dial finds it in neither place.
-func (p *pace) shelve(s *setup, put func()) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	put()
-	delete(p.pending, s)
-	p.wakeDials()
-}
-
-// resume has others wait for the login on a connection whose handshake is over.
-func (p *pace) resume(s *setup) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.pending[s] = true
-	p.stage = Hello
-}
-
-// finish ends the wait for a connection. err is nil if its user has closed it, or does not log in.
-func (p *pace) finish(s *setup, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	i := slices.Index(d.pending, s)
 	switch {
-	case !p.pending[s]: // a later login has shown that the server is well
+	case i < 0: // a later setup has shown that the server is well
 		return
 	case Classify(err) == TimedOut:
-		p.lengthenPause()
+		d.lengthenPause()
 	case err != nil:
-		p.trouble(err)
-		p.changed.failure = err
-	}
-	delete(p.pending, s)
-	p.wakeDials()
-}
-
-// noteLogin follows a reply to a login that has come in time. A server would have replied to older connections
-// first, so those have met a silent proxy, and hold nobody back from now on.
-func (p *pace) noteLogin(s *setup) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	maps.DeleteFunc(p.pending, func(other *setup, _ bool) bool { return !other.accepted.After(s.accepted) })
-	if !p.isBusy() {
-		p.hasFailed = false
-	}
-	p.wakeDials()
-}
-
-// noteServed follows the first reply to a request on a new connection.
-func (p *pace) noteServed() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.isBusy() {
-		p.pause = 0
-		p.pausedUntil = time.Time{}
-		p.wakeDials()
-	}
-}
-
-// noteWasted follows a timeout that has cost a connection before its first request had a reply.
-func (p *pace) noteWasted() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.lengthenPause()
-}
-
-// noteTrouble takes the error of a dial or a read.
-func (p *pace) noteTrouble(err error) {
-	if errors.Is(err, context.Canceled) || errors.Is(err, net.ErrClosed) { // by this side
+		d.fail(err)
+		d.changed.failure = err
+	case s.awaits == Hello:
+		// A server would have replied to older connections first, so those have met a silent proxy.
+		d.pending = slices.Delete(d.pending, 0, i+1)
+		d.hasFailed = d.state() == serverBusy
 		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.trouble(err)
+	d.pending = slices.Delete(d.pending, i, i+1)
 }
 
 // giveUp returns the error of a dial whose context has ended while it waited.
-func (p *pace) giveUp(cause error) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (d *tlsDialer) giveUp(cause error) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if !errors.Is(cause, context.Canceled) {
-		p.hasFailed = true
+		d.hasFailed = true
 	}
-	return &StageError{p.stage, cause}
+	if len(d.pending) == 0 {
+		return &StageError{Dial, cause}
+	}
+	return &StageError{d.pending[len(d.pending)-1].awaits, cause}
 }
 
-// The methods below require p.mu.
-
-// wait is the time until the next handshake may begin.
-func (p *pace) wait(ctx context.Context) time.Duration {
-	wait := time.Until(p.pausedUntil)
-	if p.isUrgent() {
-		// A pause must not add to the hold, or the holder could miss an empty restart.
-		wait = min(wait, time.Until(p.heldFrom.Add(urgentHold)))
+// recordReply takes the time that one step of a setup has taken.
+func (d *tlsDialer) recordReply(took time.Duration) {
+	if took <= urgentHold {
+		return
 	}
-	if p.awaitsAnother() {
-		wait = max(wait, p.held())
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.hasFailed = true
+	d.heldFrom = time.Now()
+	d.busyUntil = time.Now().Add(queueTime)
+	d.yieldIfBusy()
+}
+
+func (d *tlsDialer) recordFailedDial(err error, took time.Duration) {
+	d.recordFailure(err)
+	if !hasErrno(err, systemErrnos.refused) {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if took <= nearbyRoundTrip {
+		d.refusedAt = time.Now()
+	}
+	d.lostBefore = time.Now()
+	d.changed.failure = &StageError{Dial, err}
+	d.wakeDials()
+}
+
+// recordFailure takes the error of a dial or a read.
+func (d *tlsDialer) recordFailure(err error) {
+	if errors.Is(err, context.Canceled) { // by this side
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.fail(err)
+}
+
+// recordWaste follows a timeout that has cost a connection before it was of use.
+func (d *tlsDialer) recordWaste() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.lengthenPause()
+	go d.prepareSpare(time.Until(d.pausedUntil))
+}
+
+// recordService follows a new connection that has been of use.
+func (d *tlsDialer) recordService() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.state() != serverBusy {
+		d.pause = 0
+		d.pausedUntil = time.Time{}
+	}
+}
+
+// The methods below require d.mu.
+
+func (d *tlsDialer) state() dialerState {
+	switch {
+	case !d.hasFailed:
+		return serverHealthy
+	case time.Now().Before(d.busyUntil):
+		return serverBusy
+	case d.followsRefusal():
+		return serverStarting
+	}
+	return serverInDoubt
+}
+
+func (d *tlsDialer) followsRefusal() bool {
+	return d.node.hasLeases() && time.Since(d.refusedAt) < queueTime
+}
+
+// wait is the time until the next setup may begin.
+func (d *tlsDialer) wait(ctx context.Context) time.Duration {
+	wait := time.Until(d.pausedUntil)
+	if d.node.hasLeases() && d.state() != serverBusy {
+		// A pause must not add to the hold, or the holder could miss an empty restart.
+		wait = min(wait, time.Until(d.heldFrom.Add(urgentHold)))
+	}
+	if d.awaitsAnother() {
+		wait = max(wait, d.heldBySetups())
 	}
 	if ctx.Value(yieldingKey{}) != nil {
-		wait = max(wait, time.Until(p.yieldUntil))
+		wait = max(wait, time.Until(d.yieldUntil))
 	}
 	return wait
 }
 
-// awaitsAnother reports whether a pending connection holds others back: it is overdue, or follows a failure.
-func (p *pace) awaitsAnother() bool {
-	for s := range p.pending {
-		if p.hasFailed || time.Since(s.accepted) >= urgentHold {
-			return true
-		}
+// awaitsAnother reports whether a pending setup holds others back: it is overdue, or follows a failure.
+func (d *tlsDialer) awaitsAnother() bool {
+	if len(d.pending) == 0 {
+		return false
 	}
-	return false
+	return d.state() != serverHealthy || time.Since(d.pending[0].accepted) >= urgentHold
 }
 
-// held is the time for which the pending connections still hold the next one back.
-func (p *pace) held() time.Duration {
-	hold := calmHold * time.Duration(max(1, len(p.pending)))
-	if p.isUrgent() {
-		hold = urgentHold
-	}
-	return time.Until(p.heldFrom.Add(hold))
+func (d *tlsDialer) heldBySetups() time.Duration {
+	return d.held(d.heldFrom, max(1, len(d.pending)))
 }
 
-// trouble takes any failure. One that is no timeout may be a restart, after which a holder must not wait for the
+// held is the time for which connections that have been silent since a time still hold a new one back.
+func (d *tlsDialer) held(since time.Time, count int) time.Duration {
+	if since.Before(d.lostBefore) {
+		return 0
+	}
+	if d.node.hasLeases() && !d.state().mayHaveQueue() {
+		return time.Until(since.Add(urgentHold))
+	}
+	held := time.Until(since.Add(calmHold * time.Duration(count)))
+	if d.followsRefusal() {
+		held = max(held, time.Until(d.refusedAt.Add(queueTime)))
+	}
+	return held
+}
+
+// fail takes any failure. One that is no timeout may be a restart, after which a holder must not wait for the
 // sake of the earlier server.
-func (p *pace) trouble(err error) {
-	p.hasFailed = true
+func (d *tlsDialer) fail(err error) {
+	d.hasFailed = true
 	switch {
 	case Classify(err) != TimedOut:
-		p.busyUntil = time.Time{}
-		p.yieldUntil = time.Time{}
-	case p.isBusy():
-		p.lengthenPause()
+		d.refusedAt = time.Time{}
+		d.busyUntil = time.Time{}
+		d.queueEnd = time.Time{}
+		d.yieldUntil = time.Time{}
+	case d.state() == serverBusy:
+		d.lengthenPause()
 	}
 }
 
-// isUrgent reports whether a lease may depend on getting past a silent proxy. A late reply shows a busy server
-// instead, which one more handshake per second from each holder would keep busy until their leases end.
-func (p *pace) isUrgent() bool { return p.node.hasLeases() && !p.isBusy() }
-
-// isHolderOverdue reports whether a holder would begin another handshake by now, if the server did not count as busy.
-func (p *pace) isHolderOverdue() bool {
-	return p.node.hasLeases() && p.isBusy() && len(p.pending) > 0 && time.Since(p.heldFrom) >= urgentHold
-}
-
-func (p *pace) isBusy() bool { return time.Now().Before(p.busyUntil) }
-
-func (p *pace) yieldIfBusy() {
-	if p.isBusy() {
-		p.yieldUntil = time.Now().Add(rand.N(busyTime))
+func (d *tlsDialer) yieldIfBusy() {
+	if d.state() == serverBusy {
+		d.yieldUntil = time.Now().Add(rand.N(queueTime))
 	}
 }
 
 // lengthenPause counts the timeouts that fall into one pause as one.
-func (p *pace) lengthenPause() {
+func (d *tlsDialer) lengthenPause() {
 	now := time.Now()
-	p.hasFailed = true
-	if now.Before(p.pausedUntil) {
+	d.hasFailed = true
+	if now.Before(d.pausedUntil) {
 		return
 	}
 	longest := longestTimeoutPause
 	switch {
-	case p.node.hasLeases():
+	case d.node.hasLeases():
 		longest = urgentHold // no connection is open meanwhile, whose end would show a restart
-	case p.isBusy():
-		longest = busyTime // so that even a server with far too many clients recovers
+	case d.state() == serverBusy:
+		longest = queueTime // so that even a server with far too many clients recovers
 	}
-	p.pause = min(max(2*p.pause, firstTimeoutPause), longest)
-	p.pausedUntil = now.Add(p.pause - rand.N(p.pause/2))
+	d.pause = min(max(2*d.pause, firstTimeoutPause), longest)
+	d.pausedUntil = now.Add(d.pause - rand.N(d.pause/2))
 }
 
-func (p *pace) wakeDials() {
-	close(p.changed.happened)
-	p.changed = &change{happened: make(chan struct{})}
+func (d *tlsDialer) wakeDials() {
+	close(d.changed.happened)
+	d.changed = &change{happened: make(chan struct{})}
 }

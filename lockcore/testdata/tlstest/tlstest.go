@@ -4,11 +4,12 @@ package tlstest
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"io"
 	"net"
+	"runtime"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -17,6 +18,14 @@ import (
 
 // Never is a delay that no test outlasts.
 const Never = 1000 * time.Hour
+
+// errRefused is what the system reports for a closed port.
+var errRefused = func() error {
+	if runtime.GOOS == "windows" {
+		return syscall.Errno(10061)
+	}
+	return syscall.ECONNREFUSED
+}()
 
 // Conduct is how a [Proxy] treats a new connection. The zero value is healthy.
 type Conduct struct {
@@ -41,6 +50,8 @@ type Proxy struct {
 	accepts []time.Time
 	probes  int
 	open    int
+	// The connections that were accepted up to stalledAt pass on no reply until stalledUntil.
+	stalledAt, stalledUntil time.Time
 }
 
 // New returns a healthy proxy.
@@ -63,6 +74,27 @@ func (p *Proxy) Set(c Conduct) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.conduct = c
+}
+
+// Stall holds back for d what the server sends on the connections that are open, also the end of their stream.
+func (p *Proxy) Stall(d time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stalledAt = time.Now()
+	p.stalledUntil = time.Now().Add(d)
+}
+
+// awaitStall returns early if the client closes the connection.
+func (p *Proxy) awaitStall(life context.Context, accepted time.Time) {
+	var stall time.Duration
+	p.locked(func() {
+		if !accepted.After(p.stalledAt) {
+			stall = time.Until(p.stalledUntil)
+		}
+	})
+	if stall > 0 {
+		sleep(life, stall)
+	}
 }
 
 // Handshakes returns when each connection was accepted on which the client has begun TLS.
@@ -117,7 +149,7 @@ func (p *Proxy) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 		return nil, ctx.Err()
 	}
 	if c.Refuses {
-		return nil, errors.New("connection refused")
+		return nil, errRefused
 	}
 
 	client, near := net.Pipe()
@@ -126,10 +158,10 @@ func (p *Proxy) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	accepted := time.Now()
 	p.locked(func() { p.open++ })
 	go func() {
-		carry(far, near, c.RoundTrip/2, func(first []byte) { p.noteFirstPacket(first, accepted) }, end)
+		carry(far, near, c.RoundTrip/2, func(first []byte) { p.noteFirstPacket(first, accepted) }, func() {}, end)
 		p.locked(func() { p.open-- })
 	}()
-	go carry(near, far, c.RoundTrip/2, func([]byte) {}, func() {})
+	go carry(near, far, c.RoundTrip/2, func([]byte) {}, func() { p.awaitStall(life, accepted) }, func() {})
 	go p.serve(life, server, c)
 	return client, nil
 }
@@ -188,7 +220,7 @@ func (r *router) Write(b []byte) (int, error) {
 }
 
 // carry is one direction of a connection. Like a socket, it takes bytes that the other end does not yet read.
-func carry(to, from net.Conn, delay time.Duration, onFirst func([]byte), onEnd func()) {
+func carry(to, from net.Conn, delay time.Duration, onFirst func([]byte), beforeSend, onEnd func()) {
 	type packet struct {
 		data []byte
 		due  time.Time
@@ -196,8 +228,10 @@ func carry(to, from net.Conn, delay time.Duration, onFirst func([]byte), onEnd f
 	packets := make(chan packet, 1024)
 	go func() {
 		defer to.Close()
+		defer beforeSend()
 		for p := range packets {
 			time.Sleep(time.Until(p.due))
+			beforeSend()
 			_, _ = to.Write(p.data) // the other direction ends too
 		}
 	}()

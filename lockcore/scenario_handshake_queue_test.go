@@ -1,0 +1,322 @@
+package lockcore_test
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"testing"
+	"time"
+
+	"dlock/demo/lab/labtest"
+	"dlock/lockcore"
+	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/tlstest"
+)
+
+// refuseFor closes all connections, and refuses new ones for d. Later ones meet the conduct, at its distance.
+func (s *scene) refuseFor(h *tlsHolder, d time.Duration, then tlstest.Conduct) {
+	h.Set(tlstest.Conduct{Refuses: true, RoundTrip: then.RoundTrip})
+	s.net.sites[0].cutAll()
+	time.Sleep(d)
+	h.Set(then)
+}
+
+// holdOnABusyServer returns a holder whose watch has just connected late. Its renewals were due in the outage.
+func (s *scene) holdOnABusyServer() *tlsHolder {
+	h := s.holdOverTLS(30 * time.Second)
+	s.refuseFor(h, 9*time.Second, tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+	time.Sleep(1700 * time.Millisecond)
+	h.Set(tlstest.Conduct{})
+	time.Sleep(300 * time.Millisecond)
+	return h
+}
+
+// timeToCheckIn restarts the server empty, and returns how long the holder takes to begin the quarantine.
+func (s *scene) timeToCheckIn(h *tlsHolder, then tlstest.Conduct) time.Duration {
+	s.nodes[0].restart(noData)
+	h.Set(then)
+	began := time.Now()
+	for len(s.nodes[0].redis.Keys()) == 0 && time.Since(began) < time.Minute {
+		time.Sleep(10 * time.Millisecond)
+	}
+	return time.Since(began)
+}
+
+// isLateAfterRefusalAndSilence tries each point between two probes. The proxy never replies on a connection that it
+// has accepted during the silence.
+func (s *scene) isLateAfterRefusalAndSilence(silence, then tlstest.Conduct, limit time.Duration) bool {
+	for length := 2 * time.Second; length < 3200*time.Millisecond; length += 130 * time.Millisecond {
+		h := s.holdOverTLS(30 * time.Second)
+		s.refuseFor(h, time.Second, silence)
+		time.Sleep(length)
+		took := s.timeToCheckIn(h, then)
+		h.close()
+		if took > limit {
+			return true
+		}
+		time.Sleep(time.Minute)
+	}
+	return false
+}
+
+func startingServerGetsAHandshakeEachSecond(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	s.refuseFor(h, time.Second, tlstest.Conduct{BeforeTLS: 6 * time.Second})
+	time.Sleep(5 * time.Second)
+	return h.newHandshakes() > 1
+}
+
+func probeDelaysADistantHolder(s *scene) bool {
+	const roundTrip = 150 * time.Millisecond
+	silence := tlstest.Conduct{BeforeTLS: tlstest.Never, RoundTrip: roundTrip}
+	return s.isLateAfterRefusalAndSilence(silence, tlstest.Conduct{RoundTrip: roundTrip}, 2*time.Second)
+}
+
+func TestAHolderChecksInInTimeAfterARefusalAndSilence(t *testing.T) {
+	labtest.NotQuick(t)
+	t.Parallel()
+	for _, silence := range []tlstest.Conduct{
+		{BeforeLogin: tlstest.Never, RoundTrip: 30 * time.Millisecond},
+		{BeforeTLS: tlstest.Never, RoundTrip: 80 * time.Millisecond},
+		{BeforeLogin: tlstest.Never, RoundTrip: 150 * time.Millisecond},
+	} {
+		playRestarts(t, 1, nil, func(s *scene) {
+			if s.isLateAfterRefusalAndSilence(silence, tlstest.Conduct{RoundTrip: silence.RoundTrip}, 2*time.Second) {
+				t.Errorf("the holder is late behind %+v", silence)
+			}
+		})
+	}
+}
+
+// The emptied server is too slow for a quick reply to a probe.
+func slowServerHidesALostHandshake(s *scene) bool {
+	slow := tlstest.Conduct{BeforeTLS: 400 * time.Millisecond}
+	return s.isLateAfterRefusalAndSilence(tlstest.Conduct{BeforeTLS: tlstest.Never}, slow, 2*time.Second)
+}
+
+// The first handshake is quick. Its PING is served only after the queue, in which the probes have waited.
+func lateProbesRefillTheQueue(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	s.refuseFor(h, time.Second, tlstest.Conduct{BeforeLogin: 5 * time.Second})
+	time.Sleep(500 * time.Millisecond)
+	for queue := 3 * time.Second; queue >= 0; queue -= 990 * time.Millisecond {
+		h.Set(tlstest.Conduct{BeforeTLS: queue})
+		time.Sleep(time.Second)
+	}
+	return h.newHandshakes() > 1
+}
+
+// A setup is pending with one server when a dial finds that gone.
+func holderAwaitsTheEarlierServer(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	s.refuseFor(h, time.Second, tlstest.Conduct{BeforeTLS: tlstest.Never})
+	time.Sleep(500 * time.Millisecond)
+	h.Set(tlstest.Conduct{Refuses: true})
+	time.Sleep(750 * time.Millisecond)
+	return s.timeToCheckIn(h, tlstest.Conduct{}) > 200*time.Millisecond
+}
+
+func lateReplyCostsTheWatch(s *scene) bool {
+	h := s.holdOnABusyServer()
+	defer h.close()
+	h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
+	h.Stall(2500 * time.Millisecond)
+	if err := h.lock.Extend(background); err == nil {
+		s.t.Error("the renewal has outlasted its timeout")
+	}
+	time.Sleep(time.Second)
+	return h.lock.Extend(background) != nil || h.newHandshakes() > 1
+}
+
+func lateLoginCostsTheWatch(s *scene) bool {
+	const roundTrip = 20 * time.Millisecond
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	s.refuseFor(h, time.Second, tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond, RoundTrip: roundTrip})
+	time.Sleep(500 * time.Millisecond)
+	h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
+
+	accepted := h.Handshakes()[h.before]
+	time.Sleep(time.Until(accepted.Add(1500*time.Millisecond + 7*roundTrip/4))) // between the replies to PING and HELLO
+	h.Stall(2 * time.Second)
+	time.Sleep(4 * time.Second)
+	return h.newHandshakes() > 1
+}
+
+// The server dies without closing the connection on which the watch awaits a reply.
+func patientWatchMissesARestart(s *scene) bool {
+	h := s.holdOnABusyServer()
+	defer h.close()
+	h.Stall(tlstest.Never)
+	go func() { _ = h.lock.Extend(background) }()
+	time.Sleep(10 * time.Millisecond)
+	return s.timeToCheckIn(h, tlstest.Conduct{}) > 1500*time.Millisecond
+}
+
+// No watch connects first. A handshake, its PING and the login take longer than a pipeline may.
+func distantPoolReconnectsLate(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	s.is("the release", h.lock.Release(background), nil)
+	_ = h.locker.Close()
+	l, err := lockcore.New([]*node.Node{h.node}, s.plan.mutation, lockcore.WithNodeTimeout(2*time.Second))
+	s.is("the Locker", err, nil)
+	defer l.Close()
+	k, err := l.TryAcquire(background, "job", tenMinutes, unrenewed)
+	s.is("the lock", err, nil)
+	time.Sleep(time.Second)
+
+	s.refuseFor(h, 0, tlstest.Conduct{Refuses: true})
+	_ = k.Extend(background)
+	_ = k.Extend(background)
+	h.Set(tlstest.Conduct{RoundTrip: distantRoundTrip})
+	before := h.newHandshakes()
+	for k.Extend(background) != nil {
+		time.Sleep(200 * time.Millisecond)
+	}
+	return h.newHandshakes() > before+1
+}
+
+func holderNeedsASecondHandshake(s *scene) bool {
+	h := s.holdOnABusyServer()
+	defer h.close()
+	time.Sleep(8 * time.Second)
+	isRenewed := h.lock.Remaining() > 18*time.Second
+	return !isRenewed || h.newHandshakes() > 1
+}
+
+func poolNeverReturns(s *scene) bool {
+	h := s.holdOnABusyServer()
+	defer h.close()
+	time.Sleep(65 * time.Second)
+	before := h.node.Client().PoolStats().Hits
+	s.is("the renewal", h.lock.Extend(background), nil)
+	return h.node.Client().PoolStats().Hits == before
+}
+
+// The program sends a request of its own on the Locker's node.
+func standInLocksOthersOut(s *scene) bool {
+	h := s.holdOnABusyServer()
+	defer h.close()
+	for range 3 {
+		if h.node.Ping(background) == nil {
+			return false
+		}
+		time.Sleep(time.Second)
+	}
+	return true
+}
+
+func standInOutlastsADemotion(s *scene) bool {
+	h := s.holdOnABusyServer()
+	defer h.close()
+	node.DriverOf(h.node).RetirePool()
+	time.Sleep(2 * time.Second) // for the dial with which go-redis ends an outage
+	s.is("the renewal", h.lock.Extend(background), nil)
+	return h.newHandshakes() == 1
+}
+
+func spareOutlastsADemotion(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	_ = h.dial(time.Second).Close()
+	node.DriverOf(h.node).RetirePool()
+	defer h.dial(time.Second).Close()
+	return h.newHandshakes() == 1
+}
+
+func closedSpareIsHandedOut(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	_ = h.locker.Close()
+	_ = h.dial(time.Second).Close()
+	time.Sleep(time.Millisecond)
+	s.net.sites[0].cutAll()
+	time.Sleep(time.Millisecond)
+
+	conn := h.dial(time.Second)
+	defer conn.Close()
+	_, _ = fmt.Fprint(conn, "*1\r\n$4\r\nPING\r\n")
+	_, err := conn.Read(make([]byte, 10))
+	return err != nil
+}
+
+func formerUserReachesASpare(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	former := h.dial(time.Second)
+	_ = former.Close()
+	_, err := former.Write(nil)
+	return !errors.Is(err, net.ErrClosed)
+}
+
+// wasteConnection makes a connection, and closes it after a timeout.
+func (h *tlsHolder) wasteConnection() {
+	conn := h.dial(5 * time.Second)
+	_, _ = fmt.Fprint(conn, "*1\r\n") // the server awaits the rest
+	_ = conn.SetDeadline(time.Now().Add(100 * time.Millisecond))
+	_, _ = conn.Read(make([]byte, 1))
+	_ = conn.Close()
+}
+
+func eachTimeoutCostsAHandshake(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	s.is("the release", h.lock.Release(background), nil)
+	for began := time.Now(); time.Since(began) < 10*time.Second; {
+		h.wasteConnection()
+	}
+	return h.newHandshakes() > 15
+}
+
+func wastedConnectionLeavesNoSpare(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	h.wasteConnection()
+	time.Sleep(time.Second)
+	return h.newHandshakes() == 1
+}
+
+// Concurrent calls share a script run, whose reply is a list if their results differ.
+func TestAStandInServesEveryOperation(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 1, nil, func(s *scene) {
+		h := s.holdAt("rediss://127.0.0.1:1", tls.VersionTLS13, 30*time.Second)
+		defer h.close()
+		var locks []*lockcore.Lock
+		for i := range 40 {
+			k, err := h.locker.TryAcquire(background, fmt.Sprint("job", i))
+			s.is("a lock", err, nil)
+			locks = append(locks, k)
+		}
+		h.before = len(h.Handshakes())
+		s.refuseFor(h, time.Second, tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond, RoundTrip: 10 * time.Millisecond})
+		time.Sleep(2 * time.Second)
+
+		results := make(chan bool)
+		for i, k := range locks {
+			isTaken := i%2 == 0
+			if isTaken {
+				_ = s.nodes[0].redis.Set(k.Key(), "another holder")
+			}
+			go func() { results <- errors.Is(k.Extend(background), lockcore.ErrLost) == isTaken }()
+		}
+		for range locks {
+			if !<-results {
+				t.Error("a renewal has got the result of another")
+			}
+		}
+
+		s.is("the release", h.lock.Release(background), nil)
+		s.is("a new lock", h.locker.Do(background, "job", noWork, lockcore.WithoutWait()), nil)
+		_, err := h.locker.TryAcquire(background, "job1")
+		s.is("a held lock", err, lockcore.ErrNotAcquired)
+		if h.newHandshakes() != 1 {
+			t.Errorf("%d handshakes", h.newHandshakes())
+		}
+	})
+}
