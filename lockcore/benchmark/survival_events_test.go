@@ -43,7 +43,7 @@ var serverEvents = []serverEvent{
 	{name: "nothing", setUp: oneServer(), cause: func(context.Context, stage) error { return nil }},
 	{name: "clean restart", setUp: oneServer(), cause: shutDown},
 	{name: "crash, AOF", setUp: oneServer("--appendonly", "yes"), cause: crash},
-	{name: "crash, AOF, crowd over TLS", setUp: tlsServer, cause: crashForLong, aftermath: tlsTTL - survivalTTL - tlsDowntime, crowd: tlsCrowd},
+	{name: "crash, crowd, weak TLS server", setUp: tlsServer, cause: crashAndReturnWeak, crowd: tlsCrowd},
 	{name: "crash, old snapshot", setUp: oneServer(), before: save, cause: crash},
 	{name: "crash, no data", setUp: oneServer(), cause: crash},
 	{name: "crash, over maxmemory", setUp: oneServer("--appendonly", "yes", "--maxmemory", "8mb"), cause: crashWhileFull},

@@ -39,7 +39,7 @@ func BenchmarkSurvival(b *testing.B) {
 			var total damage
 			for b.Loop() {
 				for i, d := range playAllEvents(b, library) {
-					b.Logf("%-28s %d stopped, %d overlaps, no grant for %.1f s",
+					b.Logf("%-29s %d stopped, %d overlaps, no grant for %.1f s",
 						serverEvents[i].name, d.stopped, d.overlaps, d.noGrant.Seconds())
 					total.add(d)
 				}
@@ -48,6 +48,7 @@ func BenchmarkSurvival(b *testing.B) {
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(float64(longJobs*len(serverEvents)), "holders")
 			b.ReportMetric(float64(total.stopped)/float64(b.N), "stopped")
+			b.ReportMetric(float64(total.crowdStopped)/float64(b.N), "crowd-stopped")
 			b.ReportMetric(float64(total.overlaps)/float64(b.N), "overlaps")
 			if library.name == dlock && total.overlaps > 0 {
 				b.Errorf("dlock had %d overlaps", total.overlaps)
@@ -58,13 +59,15 @@ func BenchmarkSurvival(b *testing.B) {
 
 // damage is the cost of an event.
 type damage struct {
-	stopped  int
-	overlaps int
-	noGrant  time.Duration // the longest time between two grants to a short job
+	stopped      int
+	crowdStopped int
+	overlaps     int
+	noGrant      time.Duration // the longest time between two grants to a short job
 }
 
 func (d *damage) add(other damage) {
 	d.stopped += other.stopped
+	d.crowdStopped += other.crowdStopped
 	d.overlaps += other.overlaps
 }
 
@@ -159,11 +162,12 @@ func play(ctx context.Context, open opener, event serverEvent, s stage) (damage,
 
 // workload is the jobs of one event. Each has its own client, like a separate process.
 type workload struct {
-	clients  []renewingClient
-	crowd    []renewingClient
-	running  sync.WaitGroup
-	holds    []renewedHold
-	overlaps atomic.Int64
+	clients    []renewingClient
+	crowd      []renewingClient
+	running    sync.WaitGroup
+	holds      []renewedHold
+	crowdHolds []renewedHold
+	overlaps   atomic.Int64
 
 	mu        sync.Mutex
 	lastGrant [shortJobs]time.Time
@@ -275,6 +279,11 @@ func (w *workload) damage() damage {
 	for _, hold := range w.holds {
 		if hold.work.Err() != nil {
 			d.stopped++
+		}
+	}
+	for _, hold := range w.crowdHolds {
+		if hold.work.Err() != nil {
+			d.crowdStopped++
 		}
 	}
 	return d

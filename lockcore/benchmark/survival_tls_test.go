@@ -19,6 +19,8 @@ const (
 	tlsCrowd    = 200
 	tlsTTL      = 30 * time.Second
 	tlsDowntime = 5 * time.Second
+	// The weak server runs for a fifth of each throttlePeriod.
+	throttlePeriod = 100 * time.Millisecond
 )
 
 // tlsServer keeps its data. Only the operator connects without TLS.
@@ -41,16 +43,31 @@ func tlsServer(b *testing.B) stage {
 // anyCertificate will do, since the cost of a handshake to the server is the same.
 func anyCertificate() *tls.Config { return &tls.Config{InsecureSkipVerify: true} }
 
-// crashForLong lets each holder's renewal or watch fail, so that all reconnect at once.
-func crashForLong(ctx context.Context, s stage) error {
+// crashAndReturnWeak lets each holder's renewal or watch fail, so that all reconnect at once. The server then has
+// at most a fifth of a core, until all leases from before the crash have ended.
+func crashAndReturnWeak(ctx context.Context, s stage) error {
 	if err := s.primary.Kill(); err != nil {
 		return err
 	}
 	time.Sleep(tlsDowntime)
-	return s.primary.Restart(ctx, false)
+	if err := s.primary.Restart(ctx, false); err != nil {
+		return err
+	}
+
+	for range (tlsTTL - tlsDowntime) / throttlePeriod {
+		if err := s.primary.Pause(); err != nil {
+			return err
+		}
+		time.Sleep(throttlePeriod * 4 / 5)
+		if err := s.primary.Resume(); err != nil {
+			return err
+		}
+		time.Sleep(throttlePeriod / 5)
+	}
+	return nil
 }
 
-// startCrowd adds holders that are only load. What becomes of their locks is not counted.
+// startCrowd adds holders without rivals. Their losses are counted apart, or they would outweigh all other events.
 func (w *workload) startCrowd(ctx context.Context, size int, open opener, s stage) error {
 	for i := range size {
 		client, err := open(s, lockcore.DefaultPrefix)
@@ -62,6 +79,7 @@ func (w *workload) startCrowd(ctx context.Context, size int, open opener, s stag
 		if err != nil {
 			return err
 		}
+		w.crowdHolds = append(w.crowdHolds, hold)
 		w.running.Go(func() { hold.keep(ctx) })
 	}
 	return nil
