@@ -12,9 +12,6 @@ import (
 )
 
 const (
-	// A scan that is not repeated needs no pause until it has used shortScan of the server's time. Later it pauses
-	// for at least shortestPause, since timers are not exact.
-	shortScan, shortestPause = 50 * time.Millisecond, 10 * time.Millisecond
 	// A poll takes no more pages from its reader once it has this many locks to read, on any link and on a slow one.
 	maxFound, maxFoundOnSlowLink = 50_000, 2000
 	// readCost bounds the server time of one small read. The rest of its round trip is a delay elsewhere.
@@ -232,39 +229,6 @@ func (p *probe) networkTime(c *cost, request pageRequest) time.Duration {
 		return p.shortestRTT()
 	}
 	return c.rtt.Value
-}
-
-// account charges a page that a poll has fetched, and the reads that filtered its names, without dlock's own stalls.
-func (s *scanState) account(one *page, reads, stalled time.Duration, sent time.Time) {
-	used := one.server + reads
-	if !one.timed {
-		used = max(pageFloor, s.costs.Charge(used, stalled))
-		one.server = min(one.server, used)
-	}
-	one.roundTrip = max(one.server, one.roundTrip-stalled)
-	s.spent += used - one.server
-	if s.isPaced() {
-		s.pacer.charge(used, sent)
-		s.pacer.slowDown(one)
-	}
-}
-
-// isPaced reports whether some pass waits for the pacer. The limits of its polls pace the rest of a Watch.
-func (s *scanState) isPaced() bool {
-	if s.isRepeated {
-		isReading := func(m *matchedPass) bool { return m.reader.isRunning() }
-		return s.reader.isRunning() || slices.ContainsFunc(s.matched, isReading)
-	}
-	return !s.unthrottled && s.spent >= shortScan
-}
-
-// pause keeps a scan that is not repeated within its share of the server's time.
-func (s *scanState) pause(ctx context.Context) error {
-	debt := s.pacer.debt()
-	if s.isRepeated || !s.running || debt < shortestPause {
-		return nil
-	}
-	return store.Sleep(ctx, debt)
 }
 
 // keepLocks adds the locks among some names of the main pass to s.found. areLast says that the pass ends with them.

@@ -13,9 +13,9 @@ import (
 // borrowCluster makes a node of the program's cluster client, which is called the lender.
 // A script takes three steps:
 //
-//  1. It passes the lender's hooks, and is taken out before go-redis routes and retries it (exit.go).
-//  2. Our own slot map selects its server (routing.go).
-//  3. The lender's client of that server sends it (borrowserver.go).
+//  1. It passes the lender's hooks, and is taken out before go-redis routes and retries it (borrow_cluster_hook.go).
+//  2. Our own slot map selects its server (cluster_routing.go).
+//  3. The lender's client of that server sends it (borrow_cluster_server.go).
 func borrowCluster(c *redis.ClusterClient, o Options) (*Node, error) {
 	if c == nil {
 		return nil, errNilClient

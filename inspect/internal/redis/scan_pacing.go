@@ -2,9 +2,14 @@ package redis
 
 import (
 	"cmp"
+	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"dlock/inspect/internal/stall"
+	"dlock/inspect/store"
 )
 
 const (
@@ -25,6 +30,9 @@ const (
 	largeKeyspace, firstPages = 100_000, 4
 	// singleScanShare is the share of the server's time for a scan that is not repeated.
 	singleScanShare = 0.5
+	// A scan that is not repeated needs no pause until it has used shortScan of the server's time. Later it pauses
+	// for at least shortestPause, since timers are not exact.
+	shortScan, shortestPause = 50 * time.Millisecond, 10 * time.Millisecond
 	// A server without idle time gives scans 1/saturatedDivisor of their share. That is checked every cpuInterval.
 	saturatedDivisor, cpuInterval = 3, 500 * time.Millisecond
 )
@@ -234,4 +242,87 @@ func (p *pacer) estimate(pattern string, keys int64) passTime {
 		byShare: time.Duration(float64(work) / p.share),
 		byLink:  work + l.transferTime(bytes*p.probe.of.servers()) + time.Duration(pages)*l.rtt,
 	}
+}
+
+// allowanceOf returns what the passes of a Watch may use until the next poll.
+func (p *probe) allowanceOf(s *scanState, f *store.Find) allowance {
+	perPoll := max(1, f.Limit.Server)
+	a := allowance{
+		share:     float64(perPoll) / float64(f.Interval),
+		perPoll:   perPoll,
+		count:     p.ScanCount,
+		pageBytes: backgroundPageBytes,
+	}
+	if s.Passes > 0 {
+		return a
+	}
+	if s.wantsOnlyLocks {
+		a.share = max(a.share, singleScanShare)
+	}
+	a.pageBytes = p.urgentBytes()
+	if p.keyCount() > largeKeyspace {
+		a.count *= firstPages
+	}
+	return a
+}
+
+// account charges a page that a poll has fetched, and the reads that filtered its names, without dlock's own stalls.
+func (s *scanState) account(one *page, reads, stalled time.Duration, sent time.Time) {
+	used := one.server + reads
+	if !one.timed {
+		used = max(pageFloor, s.costs.Charge(used, stalled))
+		one.server = min(one.server, used)
+	}
+	one.roundTrip = max(one.server, one.roundTrip-stalled)
+	s.spent += used - one.server
+	if s.isPaced() {
+		s.pacer.charge(used, sent)
+		s.pacer.slowDown(one)
+	}
+}
+
+// isPaced reports whether some pass waits for the pacer. The limits of its polls pace the rest of a Watch.
+func (s *scanState) isPaced() bool {
+	if s.isRepeated {
+		isReading := func(m *matchedPass) bool { return m.reader.isRunning() }
+		return s.reader.isRunning() || slices.ContainsFunc(s.matched, isReading)
+	}
+	return !s.unthrottled && s.spent >= shortScan
+}
+
+// pause keeps a scan that is not repeated within its share of the server's time.
+func (s *scanState) pause(ctx context.Context) error {
+	debt := s.pacer.debt()
+	if s.isRepeated || !s.running || debt < shortestPause {
+		return nil
+	}
+	return store.Sleep(ctx, debt)
+}
+
+// fetchPaced reserves the server time of a page beforehand, so that concurrent passes take turns.
+func fetchPaced(ctx context.Context, from *probe, pace *pacer, of *pass) (*page, error) {
+	request := pace.request(of)
+	expected := time.Duration(request.count) * of.recent.costPerKey()
+	reserved := from.Now()
+	if err := store.Sleep(ctx, pace.charge(expected, reserved)); err != nil {
+		return nil, err
+	}
+
+	stalls := stall.StartMeter(from.Now)
+	defer stalls.Stop()
+	replies, roundTrip, err := from.sendAll(ctx, new(cost), request.commands())
+	if err != nil {
+		return nil, err
+	}
+	stalled := stalls.Take()
+	one, err := request.read(replies, max(0, roundTrip-stalled), pace.probe.shortestRTT())
+	if err != nil {
+		return nil, err
+	}
+	if stalled == 0 { // the transfer goes on during a stall, so the link would seem faster
+		pace.measure(one)
+	}
+	pace.charge(one.server-expected, reserved)
+	pace.slowDown(one)
+	return one, nil
 }

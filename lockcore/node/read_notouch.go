@@ -14,7 +14,7 @@ import (
 // CLIENT NO-TOUCH keeps a read from resetting a key's idle time. In that mode some versions crash when they look up a
 // key outside a command (redis/redis#14415, valkey-io/valkey#2347): in a migrating slot, and after a write that wakes a
 // blocked client. There are three independent safeguards. This file checks the version and rules out cluster mode,
-// and peek.go limits the mode to reads.
+// and read.go limits the mode to reads.
 
 // NoTouch says whether [Node.Peek] uses CLIENT NO-TOUCH on a server, or why not.
 type NoTouch int32

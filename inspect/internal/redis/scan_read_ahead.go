@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/stall"
-	"dlock/inspect/store"
 )
 
 const (
@@ -112,34 +110,6 @@ func (j readerJob) read(ctx context.Context, at pass, pages chan<- *page) {
 			return
 		}
 	}
-}
-
-// fetchPaced reserves the server time of a page beforehand, so that concurrent passes take turns.
-func fetchPaced(ctx context.Context, from *probe, pace *pacer, of *pass) (*page, error) {
-	request := pace.request(of)
-	expected := time.Duration(request.count) * of.recent.costPerKey()
-	reserved := from.Now()
-	if err := store.Sleep(ctx, pace.charge(expected, reserved)); err != nil {
-		return nil, err
-	}
-
-	stalls := stall.StartMeter(from.Now)
-	defer stalls.Stop()
-	replies, roundTrip, err := from.sendAll(ctx, new(cost), request.commands())
-	if err != nil {
-		return nil, err
-	}
-	stalled := stalls.Take()
-	one, err := request.read(replies, max(0, roundTrip-stalled), pace.probe.shortestRTT())
-	if err != nil {
-		return nil, err
-	}
-	if stalled == 0 { // the transfer goes on during a stall, so the link would seem faster
-		pace.measure(one)
-	}
-	pace.charge(one.server-expected, reserved)
-	pace.slowDown(one)
-	return one, nil
 }
 
 // withOwnConnection returns a probe of the same server whose commands do not queue behind those of polls. The caller

@@ -3,8 +3,6 @@ package redis
 import (
 	"slices"
 	"time"
-
-	"dlock/inspect/store"
 )
 
 // This file chooses the passes of a scan. One main pass is the authority on which keys exist. If that needs all names
@@ -143,26 +141,4 @@ func (p *probe) isWorthMatching(s *scanState, pattern string) bool {
 	matched := s.pacer.estimate(pattern, keysLeft)
 	matched.byShare += time.Duration(float64(matched.byShare) * shareInUse * float64(len(s.matched)))
 	return isMuchFaster(matched.total(), timeLeft)
-}
-
-// allowanceOf returns what the passes of a Watch may use until the next poll.
-func (p *probe) allowanceOf(s *scanState, f *store.Find) allowance {
-	perPoll := max(1, f.Limit.Server)
-	a := allowance{
-		share:     float64(perPoll) / float64(f.Interval),
-		perPoll:   perPoll,
-		count:     p.ScanCount,
-		pageBytes: backgroundPageBytes,
-	}
-	if s.Passes > 0 {
-		return a
-	}
-	if s.wantsOnlyLocks {
-		a.share = max(a.share, singleScanShare)
-	}
-	a.pageBytes = p.urgentBytes()
-	if p.keyCount() > largeKeyspace {
-		a.count *= firstPages
-	}
-	return a
 }

@@ -112,7 +112,7 @@ type sampleOptions struct {
 	unchanged *unchangedKeys
 }
 
-// sample reads keys on one node and fills in their samples. reread.go decides which values are read.
+// sample reads keys on one node and fills in their samples. read_again.go decides which values are read.
 // The error is an [evidence.Failure], and means that nothing is known of any key.
 func (p *probe) sample(ctx context.Context, c *cost, about []store.Question, how sampleOptions) error {
 	how.keys = max(how.keys, len(about))
