@@ -43,7 +43,7 @@ func (d *Driver) connectCluster(
 		},
 		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			if !c.names(ctx, addr) {
-				return nil, &StageError{Dial, errStranger}
+				return nil, &StageError{Dial, errOutsideCluster}
 			}
 			return o.Dialer(ctx, network, addr)
 		},

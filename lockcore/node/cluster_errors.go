@@ -56,5 +56,5 @@ var (
 	// The other cluster nodes may not have learned the hostname yet.
 	errNoAddress = &routingError{"the cluster does not report a server's address; " +
 		"set cluster-announce-hostname on it, or cluster-preferred-endpoint-type to ip", NotServing}
-	errStranger = &routingError{"a cluster node named an address outside the cluster", Unreachable}
+	errOutsideCluster = &routingError{"a cluster node named an address outside the cluster", Unreachable}
 )

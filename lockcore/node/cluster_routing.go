@@ -16,8 +16,8 @@ import (
 // Anything that is no script it may route, which is for reading and for tests.
 type routing struct{ cluster *cluster }
 
-// mostRedirects is how often one command is sent on.
-const mostRedirects = 4
+// maxRedirects is how often one command is sent on.
+const maxRedirects = 4
 
 func (routing) DialHook(next redis.DialHook) redis.DialHook { return next }
 
@@ -108,7 +108,7 @@ func (r routing) pipeline(ctx context.Context, cmds []redis.Cmder, slots []int) 
 // reached the server. What may have been carried out is not sent again.
 func (r routing) follow(ctx context.Context, cmd redis.Cmder, slot int, server *Node, m *slotMap, err error) error {
 	asking := false
-	for range mostRedirects {
+	for range maxRedirects {
 		if err == nil || server == nil || ctx.Err() != nil {
 			break
 		}
@@ -163,14 +163,14 @@ func isUnsent(err error) bool {
 func (r routing) watch(err error) {
 	switch Classify(err) {
 	case Unreachable, TimedOut, Replica:
-		r.cluster.doubt()
+		r.cluster.markStale()
 	case Moved:
 		if to, _ := Redirected(err); !to.Once { // else the slot has not moved yet
-			r.cluster.doubt()
+			r.cluster.markStale()
 		}
 	case NotServing:
 		if text := err.Error(); isClusterDown(text) || strings.HasPrefix(text, "MASTERDOWN") {
-			r.cluster.doubt()
+			r.cluster.markStale()
 		}
 	}
 }
@@ -183,7 +183,7 @@ func (c *cluster) server(ctx context.Context, slot int) (*Node, *slotMap, error)
 	}
 	s, err := c.ownerIn(m, slot)
 	if err != nil {
-		c.doubt()
+		c.markStale()
 	}
 	return s, m, err
 }

@@ -28,7 +28,7 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 
 	conn := raw
 	stage := Hello
-	first := &firstAnswer{Conn: raw, rest: n.options.DialTimeout}
+	first := &firstReply{Conn: raw, rest: n.options.DialTimeout}
 	if c == nil {
 		err = knock(first)
 	} else {
@@ -53,14 +53,14 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 	return nil, &StageError{stage, err}
 }
 
-// firstAnswer limits the rest of an answer once its first byte has come.
-type firstAnswer struct {
+// firstReply limits the rest of an answer once its first byte has come.
+type firstReply struct {
 	net.Conn
 	rest time.Duration
 	came bool
 }
 
-func (f *firstAnswer) Read(b []byte) (int, error) {
+func (f *firstReply) Read(b []byte) (int, error) {
 	n, err := f.Conn.Read(b)
 	if n > 0 && !f.came {
 		f.came = true

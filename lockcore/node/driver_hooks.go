@@ -46,9 +46,9 @@ func (r request) fail(err error) error {
 // within reports whether another request carries this one.
 func (r request) within(other request) bool { return slices.Contains(other.cmds, r.cmds[0]) }
 
-// spellOut puts values in the place of the lock core's pointers, which a program's
+// dereferenceArgs puts values in the place of the lock core's pointers, which a program's
 // hooks would print as addresses.
-func (r request) spellOut() {
+func (r request) dereferenceArgs() {
 	for _, cmd := range r.cmds {
 		args := cmd.Args()
 		for i, arg := range args {

@@ -37,7 +37,7 @@ func (h *proxyHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		}
 		if _, replied := errors.AsType[redis.Error](err); err == nil || replied {
 			h.greeted.Store(true)
-		} else if ClosedByPeer(err) && (h.proxy.Load() || h.probe(ctx)) {
+		} else if ClosedByPeer(err) && (h.proxy.Load() || h.behavesLikeProxy(ctx)) {
 			h.proxy.Store(true)
 			return errProxy
 		}
@@ -45,8 +45,8 @@ func (h *proxyHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	}
 }
 
-// probe sends both commands on one connection, since the first one may have been cut by chance.
-func (h *proxyHook) probe(ctx context.Context) bool {
+// behavesLikeProxy sends both commands on one connection, since the first one may have been cut by chance.
+func (h *proxyHook) behavesLikeProxy(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, max(h.options.DialTimeout, time.Second))
 	defer cancel()
 	conn, err := h.options.Dialer(ctx, h.options.Network, h.options.Addr)

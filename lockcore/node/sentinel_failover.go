@@ -89,7 +89,7 @@ func (n *Node) viewOf(ctx context.Context, addr string, inURL bool) sentinelView
 	}
 	_, err = pipe.Exec(ctx)
 	if stage, ok := errors.AsType[*StageError](err); ok && stage.Stage == Dial && !inURL {
-		n.noteUnreached(addr)
+		n.markUnreachable(addr)
 	}
 
 	fields := replyFields(primary.Val())
@@ -107,7 +107,7 @@ func (n *Node) viewOf(ctx context.Context, addr string, inURL bool) sentinelView
 	return v
 }
 
-func (n *Node) noteUnreached(addr string) {
+func (n *Node) markUnreachable(addr string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.unreachedPeers == nil || len(n.unreachedPeers) >= maxSentinels {

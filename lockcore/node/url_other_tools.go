@@ -46,15 +46,15 @@ func Split(list string) []string {
 	var urls []string
 	from := 0
 	for _, at := range nextURL().FindAllStringSubmatchIndex(list, -1) {
-		urls = append(urls, apart(list[from:at[2]])...)
+		urls = append(urls, splitAfterURL(list[from:at[2]])...)
 		from = at[3]
 	}
-	return append(urls, apart(list[from:])...)
+	return append(urls, splitAfterURL(list[from:])...)
 }
 
 // apart parts a URL from the words without a scheme that follow. A space may also stand in a
 // password, a query or a list of hosts, and then nothing is parted.
-func apart(text string) []string {
+func splitAfterURL(text string) []string {
 	text = unquote(text)
 	words := strings.Fields(strings.ReplaceAll(text, " ;", ";"))
 	if len(words) <= 1 {
@@ -143,7 +143,7 @@ var unsupportedSwitches = map[string]string{
 }
 
 // elsewhere says where dlock takes what other clients take from a parameter.
-var elsewhere = map[string]string{
+var parameterAlternatives = map[string]string{
 	"password": "redis://:password@host", "username": "redis://user:password@host", "addr": "redis+cluster://h1,h2,h3",
 	"ssl_ca_certs": "--cacert", "ssl_certfile": "--cert", "ssl_keyfile": "--key", "ssl_check_hostname": "--sni",
 }
@@ -231,8 +231,8 @@ func checkIgnorable(name string, values []string) error {
 	switch {
 	case slices.Contains(strings.Fields(tunings), name):
 		return nil
-	case elsewhere[name] != "":
-		return errors.New(unsupported + "use " + elsewhere[name])
+	case parameterAlternatives[name] != "":
+		return errors.New(unsupported + "use " + parameterAlternatives[name])
 	case unsupportedSwitches[name] != "":
 		isOn, err := readSwitch(name, values)
 		if isOn {

@@ -50,17 +50,17 @@ func (s *namedSiblings) takeDue(of *dialect.Libraries) (due []string) {
 
 // findNamedSiblings adds to found the keys that store a random token, and by the TTL of their siblings
 // have done so for a minute.
-func (p *probe) findNamedSiblings(ctx context.Context, c *cost, s *scanState, found []string) ([]string, error) {
-	due := s.named.takeDue(&p.of.libraries)
+func (srv *server) findNamedSiblings(ctx context.Context, c *cost, s *scanState, found []string) ([]string, error) {
+	due := s.named.takeDue(&srv.of.libraries)
 	if len(due) == 0 {
 		return found, nil
 	}
-	due, err := p.worthReading(ctx, c, s, due, func(name string) time.Duration {
-		return p.of.libraries.TTLOfSiblings(name) - time.Minute
+	due, err := srv.worthReading(ctx, c, s, due, func(name string) time.Duration {
+		return srv.of.libraries.TTLOfSiblings(name) - time.Minute
 	})
 	if err != nil {
 		return found, err
 	}
-	isolated, err := p.readIsolated(ctx, c, s, due)
+	isolated, err := srv.readIsolated(ctx, c, s, due)
 	return append(found, isolated...), err
 }

@@ -28,7 +28,7 @@ func (e *endpoint) Trouble() (names, why []string) { return e.current().Trouble(
 
 // undecided reports whether the server may be a shard. If it was down at first, INFO shows that later.
 func (e *endpoint) undecided() bool {
-	return e.cluster.Load() == nil && (!e.queried.Load() || e.single.layout.probes[0].known().Cluster)
+	return e.cluster.Load() == nil && (!e.queried.Load() || e.single.layout.servers[0].known().Cluster)
 }
 
 func (e *endpoint) Due(urgent bool) bool {
@@ -42,7 +42,7 @@ func (e *endpoint) LookUp(ctx context.Context, healthy []string) (changed bool) 
 	defer e.busy.Store(false)
 	whole, err := e.single.nodes[0].AsCluster(ctx)
 	if first := !e.queried.Swap(true); first && err != nil && ctx.Err() == nil {
-		e.single.layout.probes[0].unreached.Store(&err)
+		e.single.layout.servers[0].unreached.Store(&err)
 	}
 	if whole.Topology() != node.Cluster {
 		return false

@@ -19,16 +19,16 @@ import (
 //
 // The server's redirects name the destinations. CLUSTER NODES, if permitted, saves the queries for the
 // slots that stay.
-func (p *probe) Departed(ctx context.Context, slots []int) (map[int]string, error) {
+func (srv *server) Departed(ctx context.Context, slots []int) (map[int]string, error) {
 	c := &cost{answered: true}
 	departed := make(map[int]string)
-	b := p.batch()
+	b := srv.batch()
 	var nodes *redis.Cmd
-	if p.allowed("CLUSTER") {
+	if srv.allowed("CLUSTER") {
 		nodes = b.ask(ctx, "cluster", "nodes")
 	}
-	trial := b.ask(ctx, "pttl", p.keyInSlot(0))
-	if _, _, err := p.send(ctx, c, b); err != nil {
+	trial := b.ask(ctx, "pttl", srv.keyInSlot(0))
+	if _, _, err := srv.send(ctx, c, b); err != nil {
 		return nil, err
 	}
 
@@ -43,15 +43,15 @@ func (p *probe) Departed(ctx context.Context, slots []int) (map[int]string, erro
 	}
 
 	for part := range slices.Chunk(slots, chunk) {
-		b = p.batch()
+		b = srv.batch()
 		for _, slot := range part {
-			b.ask(ctx, "pttl", p.keyInSlot(slot))
+			b.ask(ctx, "pttl", srv.keyInSlot(slot))
 		}
-		if _, _, err := p.send(ctx, c, b); err != nil {
+		if _, _, err := srv.send(ctx, c, b); err != nil {
 			return nil, err
 		}
 		for n, cmd := range b.cmds {
-			if to, ok := p.node.Redirected(cmd.Err()); ok {
+			if to, ok := srv.node.Redirected(cmd.Err()); ok {
 				departed[part[n]] = to.Addr
 			}
 		}
@@ -97,10 +97,10 @@ func readStayingSlots(nodes *redis.Cmd) []bool {
 
 // keyInSlot names a key that does not exist, and that an ACL for the lock prefix permits. Under
 // a prefix with a hash tag of its own, all such keys are in one slot, so the prefix is left out.
-func (p *probe) keyInSlot(slot int) string {
+func (srv *server) keyInSlot(slot int) string {
 	key := "{" + strconv.Itoa(int(slotTags()[slot])) + "}:dlock-slot-check"
-	if node.Slot(p.Prefix+key) == slot {
-		return p.Prefix + key
+	if node.Slot(srv.Prefix+key) == slot {
+		return srv.Prefix + key
 	}
 	return key
 }

@@ -57,56 +57,56 @@ func withMonotonic(t time.Time) time.Time {
 
 // reconnected reports whether a connection was opened since the facts were read. If so, the server may
 // have restarted and lost its keys.
-func (p *probe) reconnected() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.connectedAt.After(p.facts.At)
+func (srv *server) reconnected() bool {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	return srv.connectedAt.After(srv.facts.At)
 }
 
 // lastConnect is the start of the last round trip that opened a connection.
-func (p *probe) lastConnect() time.Time {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.connectedAt
+func (srv *server) lastConnect() time.Time {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	return srv.connectedAt
 }
 
 // refreshFacts reads the server's facts if they are old, or if it may have restarted.
-func (p *probe) refreshFacts(ctx context.Context, c *cost) error {
-	reconnected := p.reconnected()
-	f := p.known()
+func (srv *server) refreshFacts(ctx context.Context, c *cost) error {
+	reconnected := srv.reconnected()
+	f := srv.known()
 	// A quarantine that has ended unnoticed would look like a lost quorum when the next node restarts.
 	hasOldMarker := f.Marker.Run != "" && f.RunID != "" && f.Marker.Run != f.RunID
 	quarantined := !f.Marker.Until.IsZero() || hasOldMarker
 	// A state that hides keys or blocks writes is polled until it ends.
 	isImpaired := f.Behind || f.Loading || f.Paused
-	isCurrent := !p.settingsDue(f) && p.Now().Sub(f.At) < infoAge && !reconnected
+	isCurrent := !srv.settingsDue(f) && srv.Now().Sub(f.At) < infoAge && !reconnected
 	if isCurrent && !isImpaired && !quarantined {
 		return nil
 	}
-	return p.readFacts(ctx, c)
+	return srv.readFacts(ctx, c)
 }
 
-func (p *probe) settingsDue(f evidence.Facts) bool {
-	return f.SetAt.IsZero() || p.Now().Sub(f.SetAt) >= factsAge
+func (srv *server) settingsDue(f evidence.Facts) bool {
+	return f.SetAt.IsZero() || srv.Now().Sub(f.SetAt) >= factsAge
 }
 
 // readFacts reads the server's clock, role, INFO, restart marker and, if due, settings.
-func (p *probe) readFacts(ctx context.Context, c *cost) error {
-	before := p.known()
+func (srv *server) readFacts(ctx context.Context, c *cost) error {
+	before := srv.known()
 	f := before
-	settings := p.settingsDue(before)
-	b := p.batch()
+	settings := srv.settingsDue(before)
+	b := srv.batch()
 	var sent, received time.Time
 	var answers []func()
 	ask := func(command string, use func(reply any), args ...any) {
-		if !p.allowed(command) {
+		if !srv.allowed(command) {
 			return
 		}
 		cmd := b.ask(ctx, args...)
 		answers = append(answers, func() {
 			reply, err := cmd.Result()
 			if err != nil && !errors.Is(err, redis.Nil) {
-				p.note(command, err)
+				srv.recordRejection(command, err)
 				return
 			}
 			use(reply)
@@ -127,10 +127,10 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 
 	// The marker of a single server is read only if it can matter, see completeFacts.
 	f.Marker = (evidence.Marker{})
-	if p.of.topology == evidence.Redlock {
-		key := lockcore.NodeKey(p.Prefix)
+	if srv.of.topology == evidence.Redlock {
+		key := lockcore.NodeKey(srv.Prefix)
 		read := func(reply any) { f.Marker = readMarker(reply) }
-		if p.allowed("GETRANGE") {
+		if srv.allowed("GETRANGE") {
 			ask("GETRANGE", read, "getrange", key, 0, maxCompanionValue)
 		} else {
 			ask("GET", read, "get", key)
@@ -144,17 +144,17 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 		readInfo(&f, info)
 	}, "info")
 	f.Flushes.Known = false
-	if p.allowed("INFO") { // a proxy may reject only this section
+	if srv.allowed("INFO") { // a proxy may reject only this section
 		stats := b.ask(ctx, "info", "commandstats")
 		answers = append(answers, func() {
 			f.Flushes = readFlushes(stats.Val())
-			f.Errors = p.errorsOfOthers(f.RunID, info, stats)
+			f.Errors = srv.errorsOfOthers(f.RunID, info, stats)
 		})
 	}
 
 	if settings {
 		clearSettings(&f)
-		if p.of.topology == evidence.Cluster {
+		if srv.of.topology == evidence.Cluster {
 			ask("CLUSTER", func(reply any) {
 				text, _ := reply.(string)
 				f.OpenSlots = readOpenSlots(text)
@@ -170,36 +170,36 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	}
 
 	asked := time.Now()
-	sent, received, err := p.send(ctx, c, b)
+	sent, received, err := srv.send(ctx, c, b)
 	if err != nil {
 		return err
 	}
 	for _, answer := range answers {
 		answer()
 	}
-	if p.node.FollowPrimary(ctx, f.Role, asked) {
-		return p.readFacts(ctx, c)
+	if srv.node.FollowPrimary(ctx, f.Role, asked) {
+		return srv.readFacts(ctx, c)
 	}
 
-	p.completeFacts(ctx, c, &f, settings)
+	srv.completeFacts(ctx, c, &f, settings)
 	if settings {
 		f.SetAt = received
 	}
-	dateChanges(&before, &f, p.node.DB(), received)
+	dateChanges(&before, &f, srv.node.DB(), received)
 
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
 	if before.RunID != "" && f.RunID != "" && before.RunID != f.RunID {
 		f.Replaced = received
 		f.FailedOver = f.TookOverFrom(&before)
 		if !f.FailedOver && !f.IsSiblingOf(&before) {
 			f.Restarted = received
 		}
-		if p.connectedAt.After(before.At) {
-			f.Replaced = p.connectedAt
+		if srv.connectedAt.After(before.At) {
+			f.Replaced = srv.connectedAt
 		}
 	}
-	p.facts = f
+	srv.facts = f
 	return nil
 }
 
@@ -221,24 +221,25 @@ func clearSettings(f *evidence.Facts) {
 }
 
 // completeFacts sends the queries that depend on the first replies. settings says that those included CONFIG GET.
-func (p *probe) completeFacts(ctx context.Context, c *cost, f *evidence.Facts, settings bool) {
+func (srv *server) completeFacts(ctx context.Context, c *cost, f *evidence.Facts, settings bool) {
 	if settings && !f.MaxMemory.Known && f.Eviction != "" {
-		f.MaxMemorySetting = p.readMaxMemory(ctx, c)
+		f.MaxMemorySetting = srv.readMaxMemory(ctx, c)
 	}
 	f.MaxMemory = cmp.Or(f.MaxMemory, f.MaxMemorySetting)
 	if !f.Marker.Until.IsZero() {
-		f.Marker.Obstacle = (*evidence.Obstacle)(lockcore.ParseObstacle(p.readOwnKey(ctx, c, lockcore.ObstacleKey(p.Prefix))))
+		obstacle := srv.readOwnKey(ctx, c, lockcore.ObstacleKey(srv.Prefix))
+		f.Marker.Obstacle = (*evidence.Obstacle)(lockcore.ParseObstacle(obstacle))
 	}
-	if p.mayBeQuarantinedAlone(f) {
+	if srv.mayBeQuarantinedAlone(f) {
 		// Only a running quarantine counts: an outdated marker costs the next client nothing, or starts one.
-		m := readMarker(p.readOwnKey(ctx, c, lockcore.SingleMarkerKey(p.Prefix)))
+		m := readMarker(srv.readOwnKey(ctx, c, lockcore.SingleMarkerKey(srv.Prefix)))
 		if m.Run == f.RunID && f.Clock.Known && m.Until.After(f.Clock.Server) {
 			f.Marker = m
 		}
 	}
 	f.PingMisconf = evidence.Maybe[bool]{}
 	if !f.SaveBlocksWrites().Known {
-		f.PingMisconf = p.pingMisconf(ctx, c)
+		f.PingMisconf = srv.pingMisconf(ctx, c)
 	}
 }
 
@@ -246,10 +247,10 @@ func (p *probe) completeFacts(ctx context.Context, c *cost, f *evidence.Facts, s
 const quarantinedUptime = 2 * time.Minute
 
 // mayBeQuarantinedAlone saves most single servers a round trip.
-func (p *probe) mayBeQuarantinedAlone(f *evidence.Facts) bool {
-	isAlone := p.of.topology == evidence.Single || p.of.topology == evidence.Sentinel
+func (srv *server) mayBeQuarantinedAlone(f *evidence.Facts) bool {
+	isAlone := srv.of.topology == evidence.Single || srv.of.topology == evidence.Sentinel
 	isYoung := f.Uptime.Known && f.Uptime.Value < quarantinedUptime
-	mayRead := p.allowed("GETRANGE") || p.allowed("GET")
+	mayRead := srv.allowed("GETRANGE") || srv.allowed("GET")
 	isUnused := f.CachedScripts.Known && f.CachedScripts.Value == 0
 	return isAlone && mayRead && !isUnused && (isYoung || f.Promoted)
 }
@@ -294,8 +295,8 @@ func lacksACommand(info *redis.Cmd) bool {
 
 // mayHaveLost reports whether a key lost its value on a server that can evict keys or counts flushes. Only
 // a fresh INFO tells that from a release. A new key counts too, or an earlier flush would be taken for its end.
-func (p *probe) mayHaveLost(answers []store.Question, scanned bool) bool {
-	f := p.known()
+func (srv *server) mayHaveLost(answers []store.Question, scanned bool) bool {
+	f := srv.known()
 	evicts := f.Evicted.Known && f.Eviction != "noeviction" && f.MaxMemory.Value != 0
 	return (evicts || f.Flushes.Known) && slices.ContainsFunc(answers, func(a store.Question) bool {
 		found := scanned && !a.Known && a.Sample.Presence == evidence.Present
@@ -330,8 +331,8 @@ func flushedBetween(before, after *evidence.Facts, db int) bool {
 // mayHaveExpired reports whether a key was deleted or rewritten when its TTL was about to run out.
 // Only a fresh expired_keys tells a late release or renewal from an expiry, and only on a server
 // that has not been expiring keys all along.
-func (p *probe) mayHaveExpired(answers []store.Question) bool {
-	f := p.known()
+func (srv *server) mayHaveExpired(answers []store.Question) bool {
+	f := srv.known()
 	for i := 0; f.Expired.Known && i < len(answers); i++ {
 		before := &answers[i].Before
 		after := &answers[i].Sample
@@ -348,15 +349,15 @@ func (p *probe) mayHaveExpired(answers []store.Question) bool {
 }
 
 // failedOverSince reports whether the address was found to lead to a new primary after a time.
-func (p *probe) failedOverSince(t time.Time) bool {
-	f := p.known()
+func (srv *server) failedOverSince(t time.Time) bool {
+	f := srv.known()
 	return f.FailedOver && f.Replaced.After(t)
 }
 
-func (p *probe) known() evidence.Facts {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.facts
+func (srv *server) known() evidence.Facts {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	return srv.facts
 }
 
 func readTime(reply any) (time.Time, bool) {
@@ -452,13 +453,13 @@ func readInt(reply any) (int64, bool) {
 }
 
 // readMaxMemory reads the setting maxmemory. It has its own round trip, because most servers report it in INFO.
-func (p *probe) readMaxMemory(ctx context.Context, c *cost) evidence.Maybe[int64] {
-	if !p.allowed("CONFIG") {
+func (srv *server) readMaxMemory(ctx context.Context, c *cost) evidence.Maybe[int64] {
+	if !srv.allowed("CONFIG") {
 		return evidence.Maybe[int64]{}
 	}
-	b := p.batch()
+	b := srv.batch()
 	cmd := b.ask(ctx, "config", "get", "maxmemory")
-	if _, _, err := p.send(ctx, c, b); err != nil {
+	if _, _, err := srv.send(ctx, c, b); err != nil {
 		return evidence.Maybe[int64]{}
 	}
 	value, _ := settingValue(cmd.Val(), "maxmemory")
@@ -469,14 +470,14 @@ func (p *probe) readMaxMemory(ctx context.Context, c *cost) evidence.Maybe[int64
 }
 
 // readOwnKey returns the text under one of the lock core's keys, or "" if that fails.
-func (p *probe) readOwnKey(ctx context.Context, c *cost, key string) string {
-	b := p.batch()
+func (srv *server) readOwnKey(ctx context.Context, c *cost, key string) string {
+	b := srv.batch()
 	args := []any{"getrange", key, 0, dialect.MaxToken}
-	if !p.allowed("GETRANGE") {
+	if !srv.allowed("GETRANGE") {
 		args = []any{"get", key}
 	}
 	cmd := b.ask(ctx, args...)
-	if _, _, err := p.send(ctx, c, b); err != nil {
+	if _, _, err := srv.send(ctx, c, b); err != nil {
 		return ""
 	}
 	reply, _ := cmd.Result()
@@ -486,20 +487,20 @@ func (p *probe) readOwnKey(ctx context.Context, c *cost, key string) string {
 
 // pingMisconf finds out without a write whether the server rejects writes with MISCONF: it then rejects PING
 // too. PING has its own round trip, because that error would fail a whole batch.
-func (p *probe) pingMisconf(ctx context.Context, c *cost) evidence.Maybe[bool] {
-	if !p.allowed("PING") {
+func (srv *server) pingMisconf(ctx context.Context, c *cost) evidence.Maybe[bool] {
+	if !srv.allowed("PING") {
 		return evidence.Maybe[bool]{}
 	}
-	b := p.batch()
+	b := srv.batch()
 	ping := b.ask(ctx, "ping")
-	_, _, err := p.send(ctx, c, b)
+	_, _, err := srv.send(ctx, c, b)
 	switch {
 	case redis.HasErrorPrefix(ping.Err(), "MISCONF"):
 		return evidence.Known(true)
 	case err == nil && ping.Err() == nil:
 		return evidence.Known(false)
 	}
-	p.note("PING", ping.Err())
+	srv.recordRejection("PING", ping.Err())
 	return evidence.Maybe[bool]{}
 }
 

@@ -67,9 +67,9 @@ func readErrorTotals(info, commandStats string) (totals errorTotals, known bool)
 	return totals, strings.Contains(info, "# Errorstats") && strings.Contains(commandStats, "cmdstat_")
 }
 
-// errorLog separates the errors of a server's other clients from those of a probe.
+// errorLog separates the errors of a server's other clients from those of a server.
 type errorLog struct {
-	// runID and first are of the reading from which the errors count. own has the probe's since then.
+	// runID and first are of the reading from which the errors count. own has the server's since then.
 	runID      string
 	first, own errorTotals
 }
@@ -100,7 +100,7 @@ func (e *errorLog) update(runID string, now errorTotals) *evidence.ErrorCounts {
 	}
 	byCommand := now.byCommand.beyond(e.first.byCommand, e.own.byCommand)
 	byCode := now.byCode.beyond(e.first.byCode, e.own.byCode)
-	// A server rejects the newer commands in the setup of each connection, and the probe does not see those replies.
+	// A server rejects the newer commands in the setup of each connection, and the server does not see those replies.
 	if byCode.sum()-byCode["ERR"] >= byCommand.sum() {
 		delete(byCode, "ERR")
 	}
@@ -118,13 +118,13 @@ func (c countsByName) sum() (all int64) {
 }
 
 // errorsOfOthers is [errorLog.update] for the replies to INFO and INFO commandstats.
-func (p *probe) errorsOfOthers(runID, info string, commandStats *redis.Cmd) *evidence.ErrorCounts {
+func (srv *server) errorsOfOthers(runID, info string, commandStats *redis.Cmd) *evidence.ErrorCounts {
 	stats, _ := commandStats.Val().(string)
 	totals, known := readErrorTotals(info, stats)
 	if !known || runID == "" {
 		return nil
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.errors.update(runID, totals)
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	return srv.errors.update(runID, totals)
 }

@@ -10,7 +10,7 @@ import (
 
 func TestServersShowAFlushWhenAHoldEnds(t *testing.T) {
 	t.Parallel()
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
+	srv, _, client := startServer(t, lab.Config{Kind: lab.Process}, 0)
 	for _, c := range []struct {
 		command []any
 		flushed bool
@@ -21,11 +21,11 @@ func TestServersShowAFlushWhenAHoldEnds(t *testing.T) {
 		{[]any{"flushdb"}, true},
 	} {
 		client.Set(t.Context(), "lock:0", "token", 0)
-		held := p.Look(t.Context(), store.Request{About: []store.Question{{Key: "lock:0"}}, Facts: true})
+		held := srv.Look(t.Context(), store.Request{About: []store.Question{{Key: "lock:0"}}, Facts: true})
 		if err := client.Do(t.Context(), c.command...).Err(); err != nil || held.Err != nil {
 			t.Fatal(err, held.Err)
 		}
-		gone := p.Look(t.Context(), store.Request{About: []store.Question{{Key: "lock:0", Known: true, Before: held.Answers[0].Sample}}})
+		gone := srv.Look(t.Context(), store.Request{About: []store.Question{{Key: "lock:0", Known: true, Before: held.Answers[0].Sample}}})
 		if flushed := gone.Facts.FlushedBy.After(held.Facts.FlushedBy); gone.Err != nil || flushed != c.flushed {
 			t.Errorf("%v: flushed %v, %v", c.command, flushed, gone.Err)
 		}

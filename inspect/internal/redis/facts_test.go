@@ -110,10 +110,10 @@ func FuzzReadInfo(f *testing.F) {
 // A server that fell silent was not started any earlier for that: it would seem to
 // have had locks that the others lost.
 func TestASilentServerIsAsOldAsItWas(t *testing.T) {
-	p := &probe{facts: evidence.Facts{At: time.Now(), SetAt: time.Now(), Uptime: evidence.Known(time.Minute)}}
-	want := p.known().Started()
-	p.resetRejections()
-	if got := p.known().Started(); !got.Equal(want) {
+	srv := &server{facts: evidence.Facts{At: time.Now(), SetAt: time.Now(), Uptime: evidence.Known(time.Minute)}}
+	want := srv.known().Started()
+	srv.resetRejections()
+	if got := srv.known().Started(); !got.Equal(want) {
 		t.Errorf("started at %v, and before it fell silent at %v", got, want)
 	}
 }
@@ -179,13 +179,13 @@ func FuzzOpenSlots(f *testing.F) {
 }
 
 func TestFactsTellWhenTheMarkerAppeared(t *testing.T) {
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
-	p.of.topology = evidence.Redlock
+	srv, _, client := startServer(t, lab.Config{Kind: lab.Process}, 0)
+	srv.of.topology = evidence.Redlock
 	read := func() evidence.Facts {
-		if err := p.readFacts(t.Context(), new(cost)); err != nil {
+		if err := srv.readFacts(t.Context(), new(cost)); err != nil {
 			t.Fatal(err)
 		}
-		return p.known()
+		return srv.known()
 	}
 	if m := read().Marker; !m.Missing || !m.Appeared.IsZero() {
 		t.Fatalf("without a marker: %+v", m)
@@ -202,15 +202,15 @@ func TestFactsTellWhenTheMarkerAppeared(t *testing.T) {
 func TestEvictionWithoutInfoDependsOnTheMaxmemorySetting(t *testing.T) {
 	for limit, want := range map[string]judge.Severity{"0": judge.Low, "100mb": judge.High} {
 		args := []string{"--maxmemory-policy", "allkeys-lru", "--maxmemory", limit}
-		p, _, client := probeOn(t, lab.Config{Kind: lab.Process, Args: args}, 0)
+		srv, _, client := startServer(t, lab.Config{Kind: lab.Process, Args: args}, 0)
 		if err := client.Do(t.Context(), "acl", "setuser", "default", "-info").Err(); err != nil {
 			t.Fatal(err)
 		}
 		for range 2 { // the second time, the settings are not read
-			if err := p.readFacts(t.Context(), new(cost)); err != nil {
+			if err := srv.readFacts(t.Context(), new(cost)); err != nil {
 				t.Fatal(err)
 			}
-			d := judge.DeploymentFacts{Quorum: 1, Servers: []judge.ServerFacts{{Name: "n1", Answers: true, Facts: p.known()}}}
+			d := judge.DeploymentFacts{Quorum: 1, Servers: []judge.ServerFacts{{Name: "n1", Answers: true, Facts: srv.known()}}}
 			found := d.Findings(nil, time.Now())
 			if len(found) != 1 || found[0].ID != evidence.FindingEviction || found[0].Severity != want {
 				t.Errorf("maxmemory %s: got %v, want eviction with severity %s", limit, found, want)

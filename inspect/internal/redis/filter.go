@@ -164,7 +164,7 @@ func (s *keyFilter) count(one *candidate, misses int) {
 }
 
 // filterKeys returns the names that are locks or possible locks.
-func (p *probe) filterKeys(ctx context.Context, c *cost, scan *scanState, names []string) (locks []string, err error) {
+func (srv *server) filterKeys(ctx context.Context, c *cost, scan *scanState, names []string) (locks []string, err error) {
 	s := &scan.filter
 	waiting := make([]candidate, 0, len(names))
 	for _, name := range names {
@@ -173,8 +173,8 @@ func (p *probe) filterKeys(ctx context.Context, c *cost, scan *scanState, names 
 			scan.others.admit(name)
 			s.locks.Add(name)
 			locks = append(locks, name)
-		case scan.discover && p.of.libraries.IsFollowed(name) && s.mayReadAsFollowed(name):
-			passedOver := s.wasLeftOut(name) || s.skipped.Has(name) || !p.discovers(name)
+		case scan.discover && srv.of.libraries.IsFollowed(name) && s.mayReadAsFollowed(name):
+			passedOver := s.wasLeftOut(name) || s.skipped.Has(name) || !srv.discovers(name)
 			waiting = append(waiting, candidate{
 				name:       name,
 				nameGroups: groupsOf(name),
@@ -185,8 +185,8 @@ func (p *probe) filterKeys(ctx context.Context, c *cost, scan *scanState, names 
 			s.unread++ // only while the key exists
 		case s.forbidden.Has(name):
 			s.denied++
-		case !s.data.Has(name), p.of.withoutTTL.takeDue(name, &p.of.libraries):
-			isSampled := scan.discover && !p.isInScope(scan, name)
+		case !s.data.Has(name), srv.of.withoutTTL.takeDue(name, &srv.of.libraries):
+			isSampled := scan.discover && !srv.isInScope(scan, name)
 			passedOver := isSampled || s.wasLeftOut(name)
 			waiting = append(waiting, candidate{name: name, nameGroups: groupsOf(name), passedOver: passedOver})
 		case s.surplus.Has(name):
@@ -203,7 +203,7 @@ func (p *probe) filterKeys(ctx context.Context, c *cost, scan *scanState, names 
 			switch {
 			case !scan.others.hasRoom(one.name):
 				s.capped++
-			case !s.admit(&one, &p.of.libraries):
+			case !s.admit(&one, &srv.of.libraries):
 				rest = append(rest, one)
 			case s.admitInGroup(&one):
 				admitted = append(admitted, one)
@@ -213,10 +213,10 @@ func (p *probe) filterKeys(ctx context.Context, c *cost, scan *scanState, names 
 		if len(admitted) == 0 {
 			break
 		}
-		if admitted, err = p.filterByTTL(ctx, c, s, admitted); err != nil {
+		if admitted, err = srv.filterByTTL(ctx, c, s, admitted); err != nil {
 			return nil, err
 		}
-		if locks, err = p.filterByValue(ctx, c, scan, admitted, locks); err != nil {
+		if locks, err = srv.filterByValue(ctx, c, scan, admitted, locks); err != nil {
 			return nil, err
 		}
 	}
@@ -250,15 +250,15 @@ func (s *keyFilter) admitIdle(one *candidate) bool {
 }
 
 // filterByTTL drops the keys that are not worth reading. PTTL does not reset the idle time.
-func (p *probe) filterByTTL(ctx context.Context, c *cost, s *keyFilter, candidates []candidate) ([]candidate, error) {
-	b := p.batch()
+func (srv *server) filterByTTL(ctx context.Context, c *cost, s *keyFilter, candidates []candidate) ([]candidate, error) {
+	b := srv.batch()
 	ttls := make([]*redis.Cmd, len(candidates))
 	for n, one := range candidates {
 		if one.rank == unhinted {
 			ttls[n] = b.ask(ctx, "pttl", one.name)
 		}
 	}
-	if _, _, err := p.send(ctx, c, b); err != nil {
+	if _, _, err := srv.send(ctx, c, b); err != nil {
 		return nil, err
 	}
 
@@ -281,7 +281,7 @@ func (p *probe) filterByTTL(ctx context.Context, c *cost, s *keyFilter, candidat
 }
 
 // filterByValue reads keys, and appends those that are not data to locks.
-func (p *probe) filterByValue(
+func (srv *server) filterByValue(
 	ctx context.Context, c *cost, scan *scanState, candidates []candidate, locks []string,
 ) ([]string, error) {
 	s := &scan.filter
@@ -289,30 +289,30 @@ func (p *probe) filterByValue(
 	for n, one := range candidates {
 		about[n].Key = one.name
 	}
-	p.presumeAbsent(about, store.Request{Passed: scan.Began, PassedAll: scan.Unread == 0}, nil)
+	srv.presumeAbsent(about, store.Request{Passed: scan.Began, PassedAll: scan.Unread == 0}, nil)
 	for n, one := range candidates {
 		if one.passedOver {
 			about[n] = store.Question{Key: one.name}
 		}
 	}
 	scan.forms.keys.attachSamples(about)
-	if err := p.sample(ctx, c, about, sampleOptions{quiet: true}); err != nil {
+	if err := srv.sample(ctx, c, about, sampleOptions{quiet: true}); err != nil {
 		return nil, err
 	}
 
 	for n, one := range candidates {
 		sample := about[n].Sample
-		is := sample.Identify(&p.of.libraries, one.name, 0)
+		is := sample.Identify(&srv.of.libraries, one.name, 0)
 		isData := is.Is == dialect.Data && is.Why != dialect.Sought
 		isUnproven := is.Is != dialect.Lock && scan.discover
 		unwanted := isData || isUnproven && !dialect.MatchesAny(scan.patterns, one.name)
-		mayBeRedlock := unwanted && p.of.topology == evidence.Redlock && sample.MayBeRedlock(&p.of.libraries, one.name)
+		mayBeRedlock := unwanted && srv.of.topology == evidence.Redlock && sample.MayBeRedlock(&srv.of.libraries, one.name)
 		mayBeLock := is.Is == dialect.Perhaps || mayBeRedlock
 		if one.followed && !isDenied(&sample) && mayBeLock {
 			unwanted = false
 		}
-		if unwanted && is.Is == dialect.Perhaps && p.mayListPossible(one.name, &sample) {
-			unwanted = !p.of.possible.admit(p, &one)
+		if unwanted && is.Is == dialect.Perhaps && srv.mayListPossible(one.name, &sample) {
+			unwanted = !srv.of.possible.admit(srv, &one)
 			if unwanted && !mayBeRedlock {
 				s.surplus.Add(one.name)
 				s.omitted++
@@ -322,7 +322,7 @@ func (p *probe) filterByValue(
 		switch {
 		case sample.Presence == evidence.Absent:
 			s.misses[one.family]-- // a key that disappears so soon may have been a lock
-		case unwanted && p.hidesFromUser(&sample) && p.of.libraries.Suggests(one.name):
+		case unwanted && srv.hidesFromUser(&sample) && srv.of.libraries.Suggests(one.name):
 			s.forbidden.Add(one.name)
 			s.denied++
 		case unwanted:
@@ -331,14 +331,14 @@ func (p *probe) filterByValue(
 				s.readAsFollowed.Add(one.name)
 			}
 			if is.Is == dialect.Perhaps && sample.Never {
-				p.of.withoutTTL.add(one.name)
+				srv.of.withoutTTL.add(one.name)
 			}
 			if mayBeRedlock && scan.others.admit(one.name) { // the other nodes decide
 				s.samples[one.name] = sample
 				locks = append(locks, one.name)
 			} else {
-				p.keepSample(scan, one.name, sample)
-				p.keepFirstRead(scan, one.name, sample)
+				srv.keepSample(scan, one.name, sample)
+				srv.keepFirstRead(scan, one.name, sample)
 			}
 		case !scan.others.admit(one.name):
 			s.count(&one, -1)
@@ -355,13 +355,13 @@ func (p *probe) filterByValue(
 }
 
 // hidesFromUser is [isDenied], and for a reader it includes a collection whose commands the server rejects.
-func (p *probe) hidesFromUser(s *evidence.Sample) bool {
+func (srv *server) hidesFromUser(s *evidence.Sample) bool {
 	isUnread := s.Presence == evidence.Present && s.Reading != nil && s.Content() == evidence.Unread
-	if isDenied(s) || !isUnread || !p.ForReader {
+	if isDenied(s) || !isUnread || !srv.ForReader {
 		return isDenied(s)
 	}
 	how, isCollection := collections[s.Reading.Type()]
-	return isCollection && (!p.allowed(how.size) || !p.allowed(how.whole) || !p.allowed(how.page))
+	return isCollection && (!srv.allowed(how.size) || !srv.allowed(how.whole) || !srv.allowed(how.page))
 }
 
 // isDenied reports whether the ACL keeps the user from a key or its value.

@@ -10,16 +10,16 @@ import (
 )
 
 // maxNames bounds the names of a pass. A Stream keeps none of its locks, and so has no bound.
-func (p *probe) maxNames(s *scanState) int {
+func (srv *server) maxNames(s *scanState) int {
 	if s.shared {
 		return math.MaxInt
 	}
-	return p.MaxKeys
+	return srv.MaxKeys
 }
 
 // pick returns the names from the main pass that are to be read as locks. It reuses the slice.
-func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string) ([]string, error) {
-	libraries := &p.of.libraries
+func (srv *server) selectLocks(ctx context.Context, c *cost, s *scanState, names []string) ([]string, error) {
+	libraries := &srv.of.libraries
 	serverHasMatched := len(s.patterns) == 1 && s.pattern == s.patterns[0]
 	if s.forms.counter != nil {
 		s.forms.counter.addPage(names, libraries.Expects)
@@ -30,26 +30,26 @@ func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string)
 		if s.siblings != nil {
 			s.siblings.add(name, libraries)
 		}
-		if p.Scanned != nil {
-			p.Scanned(name)
+		if srv.Scanned != nil {
+			srv.Scanned(name)
 		}
-		inScope := serverHasMatched || p.isInScope(s, name)
+		inScope := serverHasMatched || srv.isInScope(s, name)
 		isSampled := !inScope && s.discover && s.cacheSample.picks(name, libraries)
 		keepsRow := !inScope && s.forms.isEnabled && s.filter.wasListed(name)
 		if inScope {
 			s.survey.inside++
 		}
 		switch {
-		case p.NamesOnly, s.isLeftToStream(name):
+		case srv.NamesOnly, s.isLeftToStream(name):
 		case libraries.IsIsolated(name):
 			locks = append(locks, name)
 		case !inScope && !isSampled && !keepsRow:
-			p.leaveOut(s, name)
-		case len(s.sightings) >= p.maxNames(s):
+			srv.leaveOut(s, name)
+		case len(s.sightings) >= srv.maxNames(s):
 			s.Cut = true
 		case !s.others.hasRoom(name):
 			s.filter.capped++
-		case p.noteCompanion(s, name):
+		case srv.collectCompanion(s, name):
 			s.others.admit(name)
 		case libraries.Expects(name):
 			s.others.admit(name)
@@ -59,22 +59,22 @@ func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string)
 			unexpected = append(unexpected, name)
 		}
 	}
-	filtered, err := p.filterKeys(ctx, c, s, unexpected)
+	filtered, err := srv.filterKeys(ctx, c, s, unexpected)
 	return append(locks, filtered...), err
 }
 
-// pickEarly is pick for the names from a matched pass. It counts nothing, since the main pass gets them too.
-func (p *probe) pickEarly(ctx context.Context, c *cost, s *scanState, names []string) ([]string, error) {
+// selectEarlyLocks is pick for the names from a matched pass. It counts nothing, since the main pass gets them too.
+func (srv *server) selectEarlyLocks(ctx context.Context, c *cost, s *scanState, names []string) ([]string, error) {
 	var locks, unexpected []string
 	for _, name := range names {
-		if p.Scanned != nil {
-			p.Scanned(name)
+		if srv.Scanned != nil {
+			srv.Scanned(name)
 		}
 		switch {
-		case p.NamesOnly, !p.isInScope(s, name), !s.others.hasRoom(name):
-		case p.noteCompanion(s, name):
+		case srv.NamesOnly, !srv.isInScope(s, name), !s.others.hasRoom(name):
+		case srv.collectCompanion(s, name):
 			s.others.admit(name)
-		case p.of.libraries.Expects(name):
+		case srv.of.libraries.Expects(name):
 			s.others.admit(name)
 			locks = append(locks, name)
 		default:
@@ -83,29 +83,29 @@ func (p *probe) pickEarly(ctx context.Context, c *cost, s *scanState, names []st
 	}
 	unread := s.filter.unread
 	denied := s.filter.denied
-	filtered, err := p.filterKeys(ctx, c, s, unexpected)
+	filtered, err := srv.filterKeys(ctx, c, s, unexpected)
 	s.filter.unread = unread
 	s.filter.denied = denied
 	return append(locks, filtered...), err
 }
 
-func (p *probe) isInScope(s *scanState, name string) bool {
+func (srv *server) isInScope(s *scanState, name string) bool {
 	if dialect.MatchesAny(s.patterns, name) {
 		return true
 	}
-	return s.discover && (p.discovers(name) || p.of.libraries.IsFollowed(name))
+	return s.discover && (srv.discovers(name) || srv.of.libraries.IsFollowed(name))
 }
 
 // discovers reports whether a name outside the globs is worth reading. On several independent nodes any
 // name is, since the same token on two of them shows a lock.
-func (p *probe) discovers(name string) bool {
-	return p.of.topology == evidence.Redlock || p.of.libraries.Discovers(name)
+func (srv *server) discovers(name string) bool {
+	return srv.of.topology == evidence.Redlock || srv.of.libraries.Discovers(name)
 }
 
-func (p *probe) leaveOut(s *scanState, name string) {
+func (srv *server) leaveOut(s *scanState, name string) {
 	s.remember(name)
 	s.survey.outside++
-	if s.survey.running && (p.of.libraries.Suggests(name) || p.of.libraries.IsUsed(name)) {
+	if s.survey.running && (srv.of.libraries.Suggests(name) || srv.of.libraries.IsUsed(name)) {
 		s.survey.others++
 	}
 }

@@ -44,22 +44,22 @@ func (s *scanState) remember(name string) {
 }
 
 // findFollowed adds to found the keys that the first pass has left out, and whose groups are followed by now.
-func (p *probe) findFollowed(ctx context.Context, c *cost, s *scanState, found []string) ([]string, error) {
+func (srv *server) findFollowed(ctx context.Context, c *cost, s *scanState, found []string) ([]string, error) {
 	if s.firstNames == nil {
 		return found, nil
 	}
 	var due []string
 	s.firstNames.names = slices.DeleteFunc(s.firstNames.names, func(name string) bool {
-		followed := p.of.libraries.IsFollowed(name)
+		followed := srv.of.libraries.IsFollowed(name)
 		if followed && !s.filter.locks.Has(name) && !slices.Contains(found, name) {
 			due = append(due, name)
 		}
 		return followed
 	})
-	if s.Passes > 0 && p.Now().After(s.firstNames.keptUntil) {
+	if s.Passes > 0 && srv.Now().After(s.firstNames.keptUntil) {
 		s.firstNames = nil
 	}
 	slices.Sort(due)
-	locks, err := p.filterKeys(ctx, c, s, slices.Compact(due))
+	locks, err := srv.filterKeys(ctx, c, s, slices.Compact(due))
 	return append(found, locks...), err
 }

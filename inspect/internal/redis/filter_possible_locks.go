@@ -26,31 +26,31 @@ const maxDropped = 1000
 
 type possibleLock struct {
 	family, wideGroup uint64
-	foundBy           *probe
+	foundBy           *server
 	class             sampledClass // notSampled unless the search by forms has listed it
 }
 
 func (l possibleLock) isSampled() bool { return l.class != notSampled }
 
 // mayListPossible reports whether a possible lock outside the globs is listed if the bounds allow it.
-func (p *probe) mayListPossible(name string, s *evidence.Sample) bool {
-	if !p.ForReader || s.Presence != evidence.Present || !s.Never || isDenied(s) {
+func (srv *server) mayListPossible(name string, s *evidence.Sample) bool {
+	if !srv.ForReader || s.Presence != evidence.Present || !s.Never || isDenied(s) {
 		return false
 	}
-	return s.Reading.Type() == "string" && p.of.libraries.Suggests(name)
+	return s.Reading.Type() == "string" && srv.of.libraries.Suggests(name)
 }
 
 // admit adds a key if the bounds allow it.
-func (l *possibleLocks) admit(foundBy *probe, one *candidate) bool {
+func (l *possibleLocks) admit(foundBy *server, one *candidate) bool {
 	return l.add(foundBy, one, notSampled)
 }
 
 // admitSampled is admit for the search by forms.
-func (l *possibleLocks) admitSampled(foundBy *probe, name string, class sampledClass) bool {
+func (l *possibleLocks) admitSampled(foundBy *server, name string, class sampledClass) bool {
 	return l.add(foundBy, &candidate{name: name, nameGroups: groupsOf(name)}, class)
 }
 
-func (l *possibleLocks) add(foundBy *probe, one *candidate, class sampledClass) bool {
+func (l *possibleLocks) add(foundBy *server, one *candidate, class sampledClass) bool {
 	const firstAndLastWord = 1 // of nameGroups.wideGroups
 	added := possibleLock{one.family, one.wideGroups[firstAndLastWord], foundBy, class}
 	l.mu.Lock()
@@ -86,7 +86,7 @@ func (l *possibleLocks) hasRoomFor(added possibleLock) bool {
 }
 
 // dropMissing removes a node's keys that its last pass has not found again. found is nil before the first pass.
-func (l *possibleLocks) dropMissing(node *probe, found *store.NameSet) {
+func (l *possibleLocks) dropMissing(node *server, found *store.NameSet) {
 	if found == nil {
 		return
 	}

@@ -11,15 +11,15 @@ import (
 
 func TestTheLastSampledKeysStaySampledHoweverLongTheyAreGone(t *testing.T) {
 	t.Parallel()
-	p, _, _ := probeOn(t, lab.Config{Kind: lab.Embedded}, 1)
+	srv, _, _ := startServer(t, lab.Config{Kind: lab.Embedded}, 1)
 	now := time.Now()
-	p.Now = func() time.Time { return now }
+	srv.Now = func() time.Time { return now }
 	name := func(n int) string { return fmt.Sprint("invoice:", n) }
 	var possible possibleLocks
 	none := store.NewNameSet()
 	for n := range 3 * maxDropped {
-		possible.admitSampled(p, name(n), sampledPossible)
-		possible.dropMissing(p, none)
+		possible.admitSampled(srv, name(n), sampledPossible)
+		possible.dropMissing(srv, none)
 		now = now.Add(time.Hour)
 		earlier := name(max(0, n-maxDropped))
 		if !possible.isSampled(earlier) {

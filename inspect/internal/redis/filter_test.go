@@ -45,7 +45,7 @@ func TestAPassCountsOnlyTheSkippedKeysThatItFinds(t *testing.T) {
 	scan.filter.skipped.Add("user:2")
 	for _, names := range [][]string{{"user:1", "user:2"}, {"user:2"}, nil} {
 		scan.filter.begin(began)
-		if _, err := new(probe).filterKeys(t.Context(), nil, &scan, names); err != nil || scan.filter.unread != len(names) {
+		if _, err := new(server).filterKeys(t.Context(), nil, &scan, names); err != nil || scan.filter.unread != len(names) {
 			t.Errorf("%q: %d skipped, %v", names, scan.filter.unread, err)
 		}
 	}
@@ -53,7 +53,7 @@ func TestAPassCountsOnlyTheSkippedKeysThatItFinds(t *testing.T) {
 
 func TestAKeyThatWasSkippedAsDataIsNotTakenForNewWhenItIsReadAgain(t *testing.T) {
 	const skipped, other = "sync:crm:lock", "sync:erp:lock"
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
+	srv, _, client := startServer(t, lab.Config{Kind: lab.Process}, 0)
 	for _, key := range []string{skipped, other} {
 		if err := client.Set(t.Context(), key, "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", time.Minute).Err(); err != nil {
 			t.Fatal(err)
@@ -66,7 +66,7 @@ func TestAKeyThatWasSkippedAsDataIsNotTakenForNewWhenItIsReadAgain(t *testing.T)
 	scan.filter.data.Add(skipped)
 	scan.filter.begin(scan.Began)
 
-	locks, err := p.filterKeys(t.Context(), new(cost), &scan, []string{skipped, other})
+	locks, err := srv.filterKeys(t.Context(), new(cost), &scan, []string{skipped, other})
 	if err != nil || len(locks) != 2 {
 		t.Fatalf("%q, %v", locks, err)
 	}

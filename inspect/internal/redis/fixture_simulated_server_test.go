@@ -65,7 +65,7 @@ func (s *simulatedServer) disconnect() {
 	s.connections = nil
 }
 
-func (s *simulatedServer) probe(t *testing.T) *probe {
+func (s *simulatedServer) open(t *testing.T) *server {
 	s.started = time.Now()
 	n, err := node.Open("redis://127.0.0.1:1", node.Options{Timeout: 2 * time.Second, Dialer: s.dial})
 	if err != nil {
@@ -77,7 +77,7 @@ func (s *simulatedServer) probe(t *testing.T) *probe {
 	})
 	options := Options{Prefix: "lock:", ScanCount: 500, SizePages: true, MaxKeys: 1 << 20, Now: time.Now}
 	options.Locks = []string{"*:lock", "job:*"} // so that no value needs to be read
-	return Open([]*node.Node{n}, options).Layout().Servers[0].(*probe)
+	return Open([]*node.Node{n}, options).Layout().Servers[0].(*server)
 }
 
 func (s *simulatedServer) dial(context.Context, string, string) (net.Conn, error) {
@@ -187,12 +187,12 @@ func (s *simulatedServer) scan(args []string) (reply string, work time.Duration)
 // simulatedSearch sends a search as package poll does, and collects the names of the polls that succeed.
 type simulatedSearch struct {
 	store.Find
-	probe *probe
-	found map[string]bool
+	server *server
+	found  map[string]bool
 }
 
 func (s *simulatedServer) search(t *testing.T, globs ...string) *simulatedSearch {
-	return &simulatedSearch{Find: store.Find{Match: globs, Budget: 0.02}, probe: s.probe(t), found: map[string]bool{}}
+	return &simulatedSearch{Find: store.Find{Match: globs, Budget: 0.02}, server: s.open(t), found: map[string]bool{}}
 }
 
 // poll calls beforeReads, if that is not nil, once the scan has found its names.
@@ -205,7 +205,7 @@ func (s *simulatedSearch) poll(t *testing.T, beforeReads func(names []string)) {
 		}
 		return nil, nil
 	}
-	r := s.probe.Look(t.Context(), store.Request{Find: &s.Find, Facts: true, Answered: !s.Anew, Retry: s.Anew})
+	r := s.server.Look(t.Context(), store.Request{Find: &s.Find, Facts: true, Answered: !s.Anew, Retry: s.Anew})
 	if r.Progress != nil {
 		s.Last = *r.Progress
 	}

@@ -93,7 +93,7 @@ func (c *firstCommands) about(key string) {
 	c.value.SetErr(nil)
 }
 
-// sampleOptions select what [probe.sample] reads.
+// sampleOptions select what [server.sample] reads.
 type sampleOptions struct {
 	// keys is the total number of keys, if they are read in turns and these are only some.
 	keys int
@@ -114,7 +114,7 @@ type sampleOptions struct {
 
 // sample reads keys on one node and fills in their samples. read_again.go decides which values are read.
 // The error is an [evidence.Failure], and means that nothing is known of any key.
-func (p *probe) sample(ctx context.Context, c *cost, about []store.Question, how sampleOptions) error {
+func (srv *server) sample(ctx context.Context, c *cost, about []store.Question, how sampleOptions) error {
 	how.keys = max(how.keys, len(about))
 	for len(about) > 0 {
 		offered := about
@@ -123,7 +123,7 @@ func (p *probe) sample(ctx context.Context, c *cost, about []store.Question, how
 			offered = about[:max(chunk, len(about)-maxDetailedKeys)]
 		}
 		detailed := !how.quiet && !how.plain && !isAmongMany
-		done, err := p.sampleChunk(ctx, c, offered, how, detailed)
+		done, err := srv.sampleChunk(ctx, c, offered, how, detailed)
 		if err != nil {
 			return err
 		}
@@ -134,7 +134,7 @@ func (p *probe) sample(ctx context.Context, c *cost, about []store.Question, how
 
 // sampleChunk samples the first keys, and returns how many. Keys that need no read do not count towards the chunk,
 // since each further chunk lengthens a poll by several round trips.
-func (p *probe) sampleChunk(
+func (srv *server) sampleChunk(
 	ctx context.Context, c *cost, about []store.Question, how sampleOptions, detailed bool,
 ) (done int, err error) {
 	questions := make([]*question, 0, min(chunk, len(about)))
@@ -144,7 +144,7 @@ func (p *probe) sampleChunk(
 		questionBuffers.Put(buffer)
 	}()
 
-	now := p.Now()
+	now := srv.Now()
 	for ; done < len(about) && len(questions) < chunk; done++ {
 		a := &about[done]
 		// A redirect that could not be followed is not a denial: it ends with the migration.
@@ -172,28 +172,28 @@ func (p *probe) sampleChunk(
 		a.Companions = detailed && a.Companions
 		questions = append(questions, q)
 	}
-	return done, p.readChunk(ctx, c, questions, how, detailed)
+	return done, srv.readChunk(ctx, c, questions, how, detailed)
 }
 
 // readChunk sends the round trips for the keys of one chunk.
-func (p *probe) readChunk(ctx context.Context, c *cost, questions []*question, how sampleOptions, detailed bool) error {
-	questions, err := p.skipStillAbsent(ctx, c, questions)
+func (srv *server) readChunk(ctx context.Context, c *cost, questions []*question, how sampleOptions, detailed bool) error {
+	questions, err := srv.skipStillAbsent(ctx, c, questions)
 	if err != nil {
 		return err
 	}
 	if how.plain || how.early {
-		p.plan(questions, how.plain)
+		srv.plan(questions, how.plain)
 	}
-	if err := p.queryTTLs(ctx, c, questions, detailed); err != nil {
+	if err := srv.queryTTLs(ctx, c, questions, detailed); err != nil {
 		return err
 	}
-	if err := p.queryContents(ctx, c, questions, how.plain); err != nil {
+	if err := srv.queryContents(ctx, c, questions, how.plain); err != nil {
 		return err
 	}
 
 	for _, q := range questions {
-		if p.Raw != nil && p.Raw.Key == q.Key {
-			if err := p.readRaw(ctx, c, q); err != nil {
+		if srv.Raw != nil && srv.Raw.Key == q.Key {
+			if err := srv.readRaw(ctx, c, q); err != nil {
 				return err
 			}
 		}
@@ -206,18 +206,18 @@ func (p *probe) readChunk(ctx context.Context, c *cost, questions []*question, h
 			q.succeed()
 		}
 	}
-	p.followRedirects(ctx, c, questions, how)
+	srv.followRedirects(ctx, c, questions, how)
 	return nil
 }
 
 // queryContents sends the round trips after the first, for the keys whose values are to be read.
-func (p *probe) queryContents(ctx context.Context, c *cost, questions []*question, plain bool) error {
+func (srv *server) queryContents(ctx context.Context, c *cost, questions []*question, plain bool) error {
 	reads := slices.DeleteFunc(slices.Clone(questions), func(q *question) bool { return !q.read })
 	steps := []func(context.Context, *cost, []*question) error{
-		p.queryValues, p.queryKind, p.querySize, p.queryItems, p.queryScripts,
+		srv.queryValues, srv.queryKind, srv.querySize, srv.queryItems, srv.queryScripts,
 	}
 	if !plain {
-		steps = append(steps, p.queryExtras)
+		steps = append(steps, srv.queryExtras)
 	}
 
 	// A key whose type has changed is read once more. After a second change it waits for the next poll.
@@ -248,9 +248,9 @@ func (p *probe) queryContents(ctx context.Context, c *cost, questions []*questio
 
 // queryTTLs is the first round trip. It reads each key's TTL and, without accessing the key, its idle
 // time and companions.
-func (p *probe) queryTTLs(ctx context.Context, c *cost, questions []*question, detailed bool) error {
-	b := p.batch()
-	idle := p.allowed("OBJECT")
+func (srv *server) queryTTLs(ctx context.Context, c *cost, questions []*question, detailed bool) error {
+	b := srv.batch()
+	idle := srv.allowed("OBJECT")
 	early := 0
 	bytes := 0
 	b.cmds = make([]redis.Cmder, 0, len(questions))
@@ -266,18 +266,18 @@ func (p *probe) queryTTLs(ctx context.Context, c *cost, questions []*question, d
 			early++
 		}
 		if q.Companions {
-			q.extras = p.addExtraQueries(ctx, b, q.Before.Reading)
+			q.extras = srv.addExtraQueries(ctx, b, q.Before.Reading)
 		}
 	}
 
-	sent, received, err := p.send(ctx, c, b)
+	sent, received, err := srv.send(ctx, c, b)
 	if err != nil {
-		p.noteReplySizes("GETRANGE", batchBytes*early, early) // the replies may have been too large
+		srv.recordReplySizes("GETRANGE", batchBytes*early, early) // the replies may have been too large
 		return err
 	}
 
 	now := b.trip(sent, received)
-	clock := p.nodeTime(received)
+	clock := srv.nodeTime(received)
 	for _, q := range questions {
 		q.Sample.Asked = now
 		ttl, err := q.first.pttl.Result()
@@ -301,15 +301,15 @@ func (p *probe) queryTTLs(ctx context.Context, c *cost, questions []*question, d
 		q.Sample.Presence = evidence.Present
 		q.Sample.Never = ttl < 0
 		q.Sample.Life = clampTTL(ttl)
-		p.readIdle(q, now)
+		srv.readIdle(q, now)
 		q.idleIsRecent = detailed && idle && q.idle == nil
-		p.decideRead(q)
+		srv.decideRead(q)
 		if q.early {
 			value, err := q.first.value.Result()
-			bytes += p.readValue(q, "GETRANGE", value, err, now, clock)
+			bytes += srv.readValue(q, "GETRANGE", value, err, now, clock)
 		}
 	}
-	p.noteReplySizes("GETRANGE", bytes, early)
+	srv.recordReplySizes("GETRANGE", bytes, early)
 	return nil
 }
 
@@ -331,11 +331,11 @@ func (q *question) planIdleTime(detailed bool, shuffle uint32) bool {
 }
 
 // plan has values read together with the TTLs if recent values were small enough for that.
-func (p *probe) plan(questions []*question, plain bool) {
-	p.mu.Lock()
-	_, tried := p.sizes["GETRANGE"]
-	p.mu.Unlock()
-	small := tried && p.allowed("GETRANGE") && p.batchSize("GETRANGE") >= len(questions)
+func (srv *server) plan(questions []*question, plain bool) {
+	srv.mu.Lock()
+	_, tried := srv.sizes["GETRANGE"]
+	srv.mu.Unlock()
+	small := tried && srv.allowed("GETRANGE") && srv.batchSize("GETRANGE") >= len(questions)
 	for _, q := range questions {
 		q.plain = plain
 		q.early = small && !q.Known
@@ -354,7 +354,7 @@ func clampTTL(ms int64) time.Duration {
 	return time.Duration(max(ms, 0)) * time.Millisecond
 }
 
-func (p *probe) readIdle(q *question, at *evidence.Trip) {
+func (srv *server) readIdle(q *question, at *evidence.Trip) {
 	if q.idle == nil {
 		return
 	}
@@ -363,7 +363,7 @@ func (p *probe) readIdle(q *question, at *evidence.Trip) {
 	case nilReply(err):
 		return
 	case err != nil:
-		p.note("OBJECT", err)
+		srv.recordRejection("OBJECT", err)
 		return
 	case seconds < 0 || seconds > maxIdleSeconds:
 		return
@@ -376,8 +376,8 @@ func (p *probe) readIdle(q *question, at *evidence.Trip) {
 
 // followRedirects reads keys on the servers that MOVED and ASK replies name. A key whose server cannot
 // be queried stays unreadable, with the reason.
-func (p *probe) followRedirects(ctx context.Context, c *cost, questions []*question, how sampleOptions) {
-	if p.asking {
+func (srv *server) followRedirects(ctx context.Context, c *cost, questions []*question, how sampleOptions) {
+	if srv.asking {
 		return
 	}
 	there := make(map[node.Redirect][]*question)
@@ -386,7 +386,7 @@ func (p *probe) followRedirects(ctx context.Context, c *cost, questions []*quest
 			continue
 		}
 		// MOVED may be followed by ASK, if the slot's new owner is already passing it on.
-		if r, ok := p.node.Redirected(q.moved); ok && (r.Once || !p.redirected) {
+		if r, ok := srv.node.Redirected(q.moved); ok && (r.Once || !srv.redirected) {
 			there[r] = append(there[r], q)
 		}
 	}
@@ -401,7 +401,7 @@ func (p *probe) followRedirects(ctx context.Context, c *cost, questions []*quest
 			about[n] = a
 		}
 
-		next, err := p.of.redirectTarget(r)
+		next, err := srv.of.redirectTarget(r)
 		if err == nil {
 			err = next.sample(ctx, c, about, how)
 		}
@@ -412,8 +412,8 @@ func (p *probe) followRedirects(ctx context.Context, c *cost, questions []*quest
 			}
 			q.Sample = about[n].Sample
 		}
-		p.mu.Lock()
-		p.redirectedAt = p.Now()
-		p.mu.Unlock()
+		srv.mu.Lock()
+		srv.redirectedAt = srv.Now()
+		srv.mu.Unlock()
 	}
 }

@@ -10,10 +10,10 @@ import (
 )
 
 // decideRead decides whether to read the value. If not, it carries the previous reading over.
-func (p *probe) decideRead(q *question) {
-	if kind, ok := p.companionType(q.Key, q.Sample.Received()); ok {
+func (srv *server) decideRead(q *question) {
+	if kind, ok := srv.companionType(q.Key, q.Sample.Received()); ok {
 		r := &evidence.Reading{Content: evidence.Unread}
-		r.Recognise(dialect.Entry{Key: q.Key, Type: kind}, p.of.libraries)
+		r.Recognise(dialect.Entry{Key: q.Key, Type: kind}, srv.of.libraries)
 		q.Sample.Reading = r
 		return
 	}
@@ -32,7 +32,7 @@ func (p *probe) decideRead(q *question) {
 	if !needsRead && !postponed {
 		needsRead = rereadIsDue(b, q.Sample, q.Key, q.keys)
 	}
-	if needsRead || p.mayHaveBecomeReadable(b, q.Sample.Sent()) {
+	if needsRead || srv.mayHaveBecomeReadable(b, q.Sample.Sent()) {
 		q.read = true
 		if q.idle == nil {
 			// The idle time is read with the value.
@@ -48,7 +48,7 @@ func (p *probe) decideRead(q *question) {
 	s.Read = b.Read
 	s.Barred = b.Barred
 	s.Beside = b.Beside
-	p.applyExtras(q)
+	srv.applyExtras(q)
 }
 
 const (
@@ -133,24 +133,24 @@ func (q *question) succeed() {
 
 // companionType returns the type of a confirmed companion, such as a queue. Its content is not needed,
 // and reading it would reset the idle time, which shows whether it was abandoned.
-func (p *probe) companionType(key string, now time.Time) (kind string, ok bool) {
-	if !p.companions.has(key, now) {
+func (srv *server) companionType(key string, now time.Time) (kind string, ok bool) {
+	if !srv.companions.has(key, now) {
 		return "", false
 	}
-	at, _ := p.of.libraries.Place(key)
+	at, _ := srv.of.libraries.Place(key)
 	return at.Type, at.Wrote == nil && at.Type != "string"
 }
 
 // mayHaveBecomeReadable reports whether a value that could not be read may have become readable.
-func (p *probe) mayHaveBecomeReadable(before evidence.Sample, now time.Time) bool {
+func (srv *server) mayHaveBecomeReadable(before evidence.Sample, now time.Time) bool {
 	if before.Content() != evidence.Unread || before.Barred && now.Sub(before.ReadAt()) < forbiddenAge {
 		return false
 	}
 	kind := before.Reading.Type()
 	if commands, collection := collections[kind]; collection {
-		return p.allowed(commands.whole) || p.allowed(commands.page)
+		return srv.allowed(commands.whole) || srv.allowed(commands.page)
 	}
-	return p.allowed("GETRANGE") || p.allowed("GET")
+	return srv.allowed("GETRANGE") || srv.allowed("GET")
 }
 
 const (

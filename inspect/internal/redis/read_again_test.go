@@ -28,11 +28,11 @@ func TestARoutineRereadKeepsOnlyAnIdleTimeThatIsNews(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			ctx := t.Context()
-			p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 1)
+			srv, _, client := startServer(t, lab.Config{Kind: lab.Process}, 1)
 			next := func(q store.Question) evidence.Sample {
 				q.Key = key
 				about := []store.Question{q}
-				if err := p.sample(ctx, &cost{}, about, sampleOptions{keys: 100_000, quiet: true}); err != nil {
+				if err := srv.sample(ctx, &cost{}, about, sampleOptions{keys: 100_000, quiet: true}); err != nil {
 					t.Fatal(err)
 				}
 				return about[0].Sample

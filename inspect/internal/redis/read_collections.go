@@ -33,22 +33,22 @@ var collections = map[string]collectionCommands{
 }
 
 // querySize reads the lengths and memory usage of the collections, before any of their items.
-func (p *probe) querySize(ctx context.Context, c *cost, questions []*question) error {
-	b := p.batch()
+func (srv *server) querySize(ctx context.Context, c *cost, questions []*question) error {
+	b := srv.batch()
 	for _, q := range questions {
 		if q.collection == "" {
 			continue
 		}
-		p.queryIdle(b, q)
-		if size := collections[q.collection].size; p.allowed(size) {
+		srv.queryIdle(b, q)
+		if size := collections[q.collection].size; srv.allowed(size) {
 			q.size = b.ask(ctx, size, q.Key)
 		}
-		if p.allowed("MEMORY") {
+		if srv.allowed("MEMORY") {
 			// Sample every item that would be read: one large field may hide among many small ones.
 			q.memory = b.ask(ctx, "memory", "usage", q.Key, "samples", dialect.MaxItems)
 		}
 	}
-	sent, received, err := p.send(ctx, c, b)
+	sent, received, err := srv.send(ctx, c, b)
 	if err != nil {
 		return err
 	}
@@ -59,21 +59,21 @@ func (p *probe) querySize(ctx context.Context, c *cost, questions []*question) e
 			continue
 		}
 		if !q.Sample.IdleAsked {
-			p.readIdle(q, at)
+			srv.readIdle(q, at)
 		}
-		q.length = p.number(q, collections[q.collection].size, q.size, at)
+		q.length = srv.number(q, collections[q.collection].size, q.size, at)
 		if q.length == 0 {
-			q.noteMissing(at)
+			q.markMissing(at)
 			q.collection = ""
 		}
-		q.bytes = p.number(q, "MEMORY", q.memory, at)
+		q.bytes = srv.number(q, "MEMORY", q.memory, at)
 	}
 	return nil
 }
 
 // number parses a count, and returns -1 if it is unknown. It marks a key whose type has changed to be
 // read again.
-func (p *probe) number(q *question, command string, cmd *redis.Cmd, at *evidence.Trip) int64 {
+func (srv *server) number(q *question, command string, cmd *redis.Cmd, at *evidence.Trip) int64 {
 	if cmd == nil {
 		return -1
 	}
@@ -82,12 +82,12 @@ func (p *probe) number(q *question, command string, cmd *redis.Cmd, at *evidence
 	case nilReply(err):
 		return -1
 	case node.Classify(err) == node.WrongType:
-		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err)}, "", at)
+		srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err)}, "", at)
 		q.collection = ""
 		q.typeChanged = true
 		return -1
 	case err != nil:
-		p.note(command, err)
+		srv.recordRejection(command, err)
 		return -1
 	case n < 0:
 		return -1
@@ -96,14 +96,14 @@ func (p *probe) number(q *question, command string, cmd *redis.Cmd, at *evidence
 }
 
 // queryItems reads the collections, and the server's clock to compare their deadlines with.
-func (p *probe) queryItems(ctx context.Context, c *cost, questions []*question) error {
+func (srv *server) queryItems(ctx context.Context, c *cost, questions []*question) error {
 	var rest []*question
 	for _, q := range questions {
 		switch {
 		case q.collection == "":
 		case dialect.TooLarge(q.bytes, q.length):
 			tooLarge := &evidence.Reading{Content: evidence.Foreign, Err: evidence.WhyTooLarge}
-			p.keep(q, tooLarge, q.collection, q.Sample.Asked)
+			srv.keep(q, tooLarge, q.collection, q.Sample.Asked)
 		default:
 			rest = append(rest, q)
 		}
@@ -116,10 +116,10 @@ func (p *probe) queryItems(ctx context.Context, c *cost, questions []*question) 
 			bytes += max(rest[n].bytes, 1024)
 			n++
 		}
-		if err := p.queryItemsOf(ctx, c, rest[:n]); err != nil {
+		if err := srv.queryItemsOf(ctx, c, rest[:n]); err != nil {
 			return err
 		}
-		if err := p.queryFieldTTLs(ctx, c, rest[:n]); err != nil {
+		if err := srv.queryFieldTTLs(ctx, c, rest[:n]); err != nil {
 			return err
 		}
 		rest = rest[n:]
@@ -127,8 +127,8 @@ func (p *probe) queryItems(ctx context.Context, c *cost, questions []*question) 
 	return nil
 }
 
-func (p *probe) queryItemsOf(ctx context.Context, c *cost, questions []*question) error {
-	b := p.batch()
+func (srv *server) queryItemsOf(ctx context.Context, c *cost, questions []*question) error {
+	b := srv.batch()
 	const most = dialect.MaxItems
 	asked := make([]string, len(questions))
 	members := make([]*redis.Cmd, len(questions))
@@ -137,30 +137,30 @@ func (p *probe) queryItemsOf(ctx context.Context, c *cost, questions []*question
 		small := q.length >= 0 && q.length <= most
 		var args []any
 		switch {
-		case how.bounded && p.allowed(how.whole) && q.collection == "zset":
+		case how.bounded && srv.allowed(how.whole) && q.collection == "zset":
 			// The highest scores: the items that expire last, or were renewed last.
 			args = []any{how.whole, q.Key, -most - 1, -1, "withscores"}
-		case how.bounded && p.allowed(how.whole):
+		case how.bounded && srv.allowed(how.whole):
 			args = []any{how.whole, q.Key, 0, most}
-		case small && p.allowed(how.whole):
+		case small && srv.allowed(how.whole):
 			args = []any{how.whole, q.Key}
-		case how.page != "" && p.allowed(how.page):
+		case how.page != "" && srv.allowed(how.page):
 			args = []any{how.page, q.Key, 0, "count", most}
 		default:
 			continue
 		}
 		asked[n] = args[0].(string)
 		q.items = b.ask(ctx, args...)
-		if p.Member != "" && !small {
-			members[n] = p.queryMember(ctx, b, q)
+		if srv.Member != "" && !small {
+			members[n] = srv.queryMember(ctx, b, q)
 		}
 	}
 	var clock *redis.Cmd
-	if len(b.cmds) > 0 && p.allowed("TIME") {
+	if len(b.cmds) > 0 && srv.allowed("TIME") {
 		clock = b.ask(ctx, "time")
 	}
 
-	sent, received, err := p.send(ctx, c, b)
+	sent, received, err := srv.send(ctx, c, b)
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (p *probe) queryItemsOf(ctx context.Context, c *cost, questions []*question
 	var e dialect.Entry
 	if clock != nil {
 		if reply, err := clock.Result(); err != nil {
-			p.note("TIME", err)
+			srv.recordRejection("TIME", err)
 		} else if t, ok := readTime(reply); ok {
 			e.NodeTime = t
 		}
@@ -177,43 +177,43 @@ func (p *probe) queryItemsOf(ctx context.Context, c *cost, questions []*question
 
 	for n, q := range questions {
 		if q.items == nil {
-			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: p.whyUnread(q.collection)}, q.collection, at)
+			srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: srv.whyUnread(q.collection)}, q.collection, at)
 			continue
 		}
 		e.Key = q.Key
 		e.Type = q.collection
 		e.Items = nil
 		e.Cut = false
-		p.readItems(q, asked[n], members[n], e, at)
+		srv.readItems(q, asked[n], members[n], e, at)
 	}
 	return nil
 }
 
 // whyUnread names the rejected commands that read a type.
-func (p *probe) whyUnread(kind string) string {
+func (srv *server) whyUnread(kind string) string {
 	how := collections[kind]
-	rejected := slices.DeleteFunc([]string{how.size, how.whole, how.page}, p.allowed)
+	rejected := slices.DeleteFunc([]string{how.size, how.whole, how.page}, srv.allowed)
 	return "the server rejects " + strings.Join(rejected, " and ") + ", which dlock needs to read a " + kind
 }
 
-// readItems parses the reply with a collection's items, and that to [probe.queryMember] if it was sent.
-func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dialect.Entry, at *evidence.Trip) {
+// readItems parses the reply with a collection's items, and that to [server.queryMember] if it was sent.
+func (srv *server) readItems(q *question, command string, member *redis.Cmd, e dialect.Entry, at *evidence.Trip) {
 	how := collections[q.collection]
 	reply, err := q.items.Result()
 	switch {
 	case nilReply(err):
-		q.noteMissing(at)
+		q.markMissing(at)
 		return
 	case node.Classify(err) == node.WrongType:
-		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err)}, "", at)
+		srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err)}, "", at)
 		return
 	case err != nil:
-		p.note(command, err)
+		srv.recordRejection(command, err)
 		why := commandError(command, err)
-		if command == how.page && !p.allowed(how.whole) {
-			why = p.whyUnread(q.collection) // that command was only the fallback
+		if command == how.page && !srv.allowed(how.whole) {
+			why = srv.whyUnread(q.collection) // that command was only the fallback
 		}
-		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: why}, q.collection, at)
+		srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: why}, q.collection, at)
 		q.Sample.Barred = node.Classify(err) == node.Forbidden && !refusesCommand(err)
 		return
 	}
@@ -221,7 +221,7 @@ func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dial
 	if command == how.page {
 		cursor, page, ok := readCursorPage(reply)
 		if !ok {
-			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": invalid reply"}, q.collection, at)
+			srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": invalid reply"}, q.collection, at)
 			return
 		}
 		e.Cut = cursor != 0
@@ -229,11 +229,11 @@ func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dial
 	}
 	items, ok := readItemList(reply, how.pairs)
 	if !ok {
-		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": invalid reply"}, q.collection, at)
+		srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": invalid reply"}, q.collection, at)
 		return
 	}
 	if len(items) == 0 && !e.Cut {
-		q.noteMissing(at)
+		q.markMissing(at)
 		return
 	}
 
@@ -247,9 +247,9 @@ func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dial
 	e.Items = items
 	e.Cut = e.Cut || q.length > int64(len(items))
 	if e.Cut && member != nil {
-		e.Items = p.withMember(e, member)
+		e.Items = srv.withMember(e, member)
 	}
-	p.keepEntry(q, e, at)
+	srv.keepEntry(q, e, at)
 }
 
 func readCursorPage(reply any) (cursor uint64, page any, ok bool) {
@@ -290,45 +290,45 @@ func readItemList(reply any, pairs bool) ([]dialect.Item, bool) {
 }
 
 // queryMember looks Options.Member up in a collection. It returns nil if the command is not permitted.
-func (p *probe) queryMember(ctx context.Context, b *batch, q *question) *redis.Cmd {
+func (srv *server) queryMember(ctx context.Context, b *batch, q *question) *redis.Cmd {
 	command := map[string]string{"set": "SISMEMBER", "zset": "ZSCORE", "hash": "HGET", "list": "LPOS"}[q.collection]
 	switch {
-	case !p.allowed(command):
+	case !srv.allowed(command):
 		return nil
 	case q.collection == "list":
-		return b.ask(ctx, command, q.Key, p.Member, "maxlen", dialect.ListSearched)
+		return b.ask(ctx, command, q.Key, srv.Member, "maxlen", dialect.ListSearched)
 	}
-	return b.ask(ctx, command, q.Key, p.Member)
+	return b.ask(ctx, command, q.Key, srv.Member)
 }
 
 // withMember adds the member to the items of a partly read collection, if the reply shows that it
 // exists. After an error the items are unchanged.
-func (p *probe) withMember(e dialect.Entry, query *redis.Cmd) []dialect.Item {
+func (srv *server) withMember(e dialect.Entry, query *redis.Cmd) []dialect.Item {
 	reply, err := query.Result()
 	if err != nil && !nilReply(err) {
-		p.note(strings.ToUpper(query.Name()), err)
+		srv.recordRejection(strings.ToUpper(query.Name()), err)
 	}
-	_, wasRead := e.Item(p.Member)
+	_, wasRead := e.Item(srv.Member)
 	isMissing := e.Type == "set" && reply != int64(1)
 	if err != nil || wasRead || isMissing {
 		return e.Items
 	}
 	value, _ := reply.(string)
-	return append(e.Items[:min(len(e.Items), dialect.MaxItems-1)], dialect.Item{Name: p.Member, Value: value})
+	return append(e.Items[:min(len(e.Items), dialect.MaxItems-1)], dialect.Item{Name: srv.Member, Value: value})
 }
 
 // ofAnotherHolder reports whether a search for Options.Member can do without a lock's fencing
 // token and waiters, which are half of the commands for one of dlock's locks. Other libraries
 // may name the holder only in a companion key.
-func (p *probe) ofAnotherHolder(r *evidence.Reading) bool {
-	if p.Member == "" || !r.Usable() || r.Recognised().Library != dialect.Dlock {
+func (srv *server) ofAnotherHolder(r *evidence.Reading) bool {
+	if srv.Member == "" || !r.Usable() || r.Recognised().Library != dialect.Dlock {
 		return false
 	}
-	if strings.Contains(r.Entry().Value, typed.Word(p.Member)) {
+	if strings.Contains(r.Entry().Value, typed.Word(srv.Member)) {
 		return false
 	}
 	for h := range r.Holders {
-		if h.Owner == p.Member {
+		if h.Owner == srv.Member {
 			return false
 		}
 	}

@@ -18,10 +18,10 @@ import (
 // companion is a lock's auxiliary key, such as its queue or fencing counter.
 const maxCompanionValue = 128
 
-// noteCompanion reports whether a key is named like a companion, and if so keeps it for
-// [probe.splitCompanions].
-func (p *probe) noteCompanion(s *scanState, key string) bool {
-	one, ok := evidence.Sight(p.of.libraries, key)
+// collectCompanion reports whether a key is named like a companion, and if so keeps it for
+// [server.splitCompanions].
+func (srv *server) collectCompanion(s *scanState, key string) bool {
+	one, ok := evidence.Sight(srv.of.libraries, key)
 	if ok {
 		s.sightings = append(s.sightings, one)
 	}
@@ -31,42 +31,42 @@ func (p *probe) noteCompanion(s *scanState, key string) bool {
 // splitCompanions checks keys that are named like companions, by their type or, for strings of a known
 // format, their value. Those that fail are locks. Recently confirmed keys are not read again. If
 // neither command is permitted, the name decides.
-func (p *probe) splitCompanions(
+func (srv *server) splitCompanions(
 	ctx context.Context, c *cost, sightings []evidence.Sighting,
 ) (locks []string, companions []evidence.Sighting, err error) {
 	var rest []evidence.Sighting
 	for _, one := range sightings {
-		if p.companions.has(one.Key, p.Now()) {
+		if srv.companions.has(one.Key, srv.Now()) {
 			companions = append(companions, one)
 		} else {
 			rest = append(rest, one)
 		}
 	}
-	locks, checked, err := p.checkCompanions(ctx, c, rest)
+	locks, checked, err := srv.checkCompanions(ctx, c, rest)
 	return locks, append(companions, checked...), err
 }
 
-// checkCompanions is [probe.splitCompanions] without the cache.
-func (p *probe) checkCompanions(
+// checkCompanions is [server.splitCompanions] without the cache.
+func (srv *server) checkCompanions(
 	ctx context.Context, c *cost, rest []evidence.Sighting,
 ) (locks []string, companions []evidence.Sighting, err error) {
 	for len(rest) > 0 {
 		n := min(chunk, len(rest))
-		b := p.batch()
+		b := srv.batch()
 		asked := make([]*redis.Cmd, n)
 		for i, one := range rest[:n] {
 			switch {
-			case one.Place.Wrote != nil && p.allowed("GETRANGE"):
+			case one.Place.Wrote != nil && srv.allowed("GETRANGE"):
 				asked[i] = b.ask(ctx, "getrange", one.Key, 0, maxCompanionValue)
-			case p.allowed("TYPE"):
+			case srv.allowed("TYPE"):
 				asked[i] = b.ask(ctx, "type", one.Key)
 			}
 		}
-		if _, _, err := p.send(ctx, c, b); err != nil {
+		if _, _, err := srv.send(ctx, c, b); err != nil {
 			return nil, nil, err
 		}
 		for i, one := range rest[:n] {
-			switch e := p.readTypeOrValue(asked[i]); {
+			switch e := srv.readTypeOrValue(asked[i]); {
 			case e.Type == "none":
 			case !one.Place.Confirms(e):
 				// An empty value may also mean a deleted key, which shows when it is read as a lock.
@@ -74,7 +74,7 @@ func (p *probe) checkCompanions(
 			default:
 				one.Type = e.Type
 				if e.Type != "" {
-					p.companions.add(one.Key, p.Now())
+					srv.companions.add(one.Key, srv.Now())
 				}
 				companions = append(companions, one)
 			}
@@ -86,7 +86,7 @@ func (p *probe) checkCompanions(
 
 // readTypeOrValue parses the reply to TYPE or GETRANGE. The type is empty if the command was not sent
 // or failed.
-func (p *probe) readTypeOrValue(asked *redis.Cmd) dialect.Entry {
+func (srv *server) readTypeOrValue(asked *redis.Cmd) dialect.Entry {
 	if asked == nil {
 		return dialect.Entry{}
 	}
@@ -96,7 +96,7 @@ func (p *probe) readTypeOrValue(asked *redis.Cmd) dialect.Entry {
 	case command == "GETRANGE" && node.Classify(err) == node.WrongType:
 		return dialect.Entry{Type: "no string"}
 	case err != nil:
-		p.note(command, err)
+		srv.recordRejection(command, err)
 		return dialect.Entry{}
 	case command == "TYPE":
 		return dialect.Entry{Type: answer}

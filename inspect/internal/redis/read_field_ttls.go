@@ -11,11 +11,11 @@ import (
 
 // queryFieldTTLs finds the expiry of hashes that have no TTL while all their fields have one. Such a
 // hash is deleted with its last field, which PTTL does not show.
-func (p *probe) queryFieldTTLs(ctx context.Context, c *cost, questions []*question) error {
-	if !p.allowed("HPTTL") || !p.fieldsMayExpire() {
+func (srv *server) queryFieldTTLs(ctx context.Context, c *cost, questions []*question) error {
+	if !srv.allowed("HPTTL") || !srv.fieldsMayExpire() {
 		return nil
 	}
-	b := p.batch()
+	b := srv.batch()
 	asked := make(map[*evidence.Sample]*redis.Cmd)
 	for _, q := range questions {
 		s := &q.Sample
@@ -31,7 +31,7 @@ func (p *probe) queryFieldTTLs(ctx context.Context, c *cost, questions []*questi
 		asked[s] = b.ask(ctx, args...)
 	}
 
-	sent, received, err := p.send(ctx, c, b)
+	sent, received, err := srv.send(ctx, c, b)
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (p *probe) queryFieldTTLs(ctx context.Context, c *cost, questions []*questi
 	at := &evidence.Trip{Sent: sent, Received: received}
 	for s, cmd := range asked {
 		if err := cmd.Err(); err != nil && !nilReply(err) {
-			p.note("HPTTL", err)
+			srv.recordRejection("HPTTL", err)
 		} else if ttl, ok := longestField(cmd.Val()); ok {
 			read := *s.Reading
 			read.FieldsEnd = true
@@ -94,9 +94,9 @@ func longestField(reply any) (ms int64, ok bool) {
 
 // fieldsMayExpire is false for a server that is known to be too old for HPTTL (Redis 7.4). Servers
 // with other version numbers reject it once.
-func (p *probe) fieldsMayExpire() bool {
+func (srv *server) fieldsMayExpire() bool {
 	var major, minor int
-	_, err := fmt.Sscanf(p.known().Version, "%d.%d", &major, &minor)
+	_, err := fmt.Sscanf(srv.known().Version, "%d.%d", &major, &minor)
 	isRecent := major > 7 || major == 7 && minor >= 4
 	return err != nil || isRecent
 }

@@ -21,7 +21,7 @@ func TestAnIdleTimeThatHasWrappedAroundIsNoAge(t *testing.T) {
 	} {
 		q := &question{Question: new(store.Question), idle: redis.NewCmdResult(int64(idle.Seconds()), nil)}
 		now := time.Now()
-		new(probe).readIdle(q, &evidence.Trip{Sent: now, Received: now})
+		new(server).readIdle(q, &evidence.Trip{Sent: now, Received: now})
 		if q.Sample.IdleAsked != isAge || q.Sample.TouchedAt().IsZero() == isAge {
 			t.Errorf("%v: last used at %v", idle, q.Sample.TouchedAt())
 		}

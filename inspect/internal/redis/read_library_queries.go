@@ -23,14 +23,14 @@ type extraQueries struct {
 // answer is one such query with its reply. Several locks may share one.
 type answer struct {
 	words   []string
-	command string     // its key in probe.refused
+	command string     // its key in server.refused
 	cmd     *redis.Cmd // nil if the server does not permit the command
 }
 
 var errNotPermitted = errors.New("the server does not permit this command")
 
 // addExtraQueries adds a lock's extra queries to a batch. They do not access the lock's own key.
-func (p *probe) addExtraQueries(ctx context.Context, b *batch, about *evidence.Reading) extraQueries {
+func (srv *server) addExtraQueries(ctx context.Context, b *batch, about *evidence.Reading) extraQueries {
 	q := extraQueries{about: about}
 	if about == nil || about.Content != evidence.Legible {
 		return q
@@ -42,14 +42,14 @@ func (p *probe) addExtraQueries(ctx context.Context, b *batch, about *evidence.R
 	questions := curious.Questions(about.Entry(), about.Decoded())
 	for _, words := range questions[:min(len(questions), dialect.MaxQuestions)] {
 		if len(words) > 0 {
-			q.answers = append(q.answers, p.question(ctx, b, words))
+			q.answers = append(q.answers, srv.question(ctx, b, words))
 		}
 	}
 	return q
 }
 
 // question adds one query to a batch, unless it is a PUBSUB query that is already there.
-func (p *probe) question(ctx context.Context, b *batch, words []string) *answer {
+func (srv *server) question(ctx context.Context, b *batch, words []string) *answer {
 	last := words[len(words)-1]
 	if same := b.pubsub[last]; same != nil && slices.Equal(same.words, words) {
 		return same
@@ -63,7 +63,7 @@ func (p *probe) question(ctx context.Context, b *batch, words []string) *answer 
 		}
 		b.pubsub[last] = a
 	}
-	if p.allowed(a.command) {
+	if srv.allowed(a.command) {
 		a.cmd = b.queryWords(ctx, words)
 	}
 	return a
@@ -84,26 +84,26 @@ func (a *answer) noSubscribers() bool {
 }
 
 // queryExtras sends the extra queries for the locks that were just read.
-func (p *probe) queryExtras(ctx context.Context, c *cost, questions []*question) error {
-	b := p.batch()
+func (srv *server) queryExtras(ctx context.Context, c *cost, questions []*question) error {
+	b := srv.batch()
 	for _, q := range questions {
-		if q.Sample.Presence == evidence.Present && !p.ofAnotherHolder(q.Sample.Reading) {
-			q.extras = p.addExtraQueries(ctx, b, q.Sample.Reading)
+		if q.Sample.Presence == evidence.Present && !srv.ofAnotherHolder(q.Sample.Reading) {
+			q.extras = srv.addExtraQueries(ctx, b, q.Sample.Reading)
 		}
 	}
-	if _, _, err := p.send(ctx, c, b); err != nil {
+	if _, _, err := srv.send(ctx, c, b); err != nil {
 		return err
 	}
 	for _, q := range questions {
 		if q.Sample.Presence == evidence.Present {
-			p.applyExtras(q)
+			srv.applyExtras(q)
 		}
 	}
 	return nil
 }
 
 // applyExtras updates a lock's sample from the replies to its extra queries.
-func (p *probe) applyExtras(q *question) {
+func (srv *server) applyExtras(q *question) {
 	about := q.extras.about
 	if len(q.extras.answers) == 0 || about != q.Sample.Reading {
 		return
@@ -124,7 +124,7 @@ func (p *probe) applyExtras(q *question) {
 		switch {
 		case nilReply(err):
 		case err != nil:
-			p.note(a.command, err)
+			srv.recordRejection(a.command, err)
 			replies[n] = err
 		default:
 			replies[n] = plain(reply)
@@ -141,7 +141,7 @@ func (p *probe) applyExtras(q *question) {
 		decoded.Library = by.Name()
 	}
 	extra := by.(dialect.Curious).Learn(about.Entry(), &decoded, replies)
-	decoded = p.narrow(decoded)
+	decoded = srv.narrow(decoded)
 	if !decoded.Equal(about.Decoded()) {
 		refined := *about
 		refined.Take(about.Entry(), decoded, by)
@@ -166,22 +166,22 @@ func plain(reply any) any {
 	}
 }
 
-func (p *probe) Queue(ctx context.Context, was *evidence.Reading) []dialect.Waiter {
+func (srv *server) Queue(ctx context.Context, was *evidence.Reading) []dialect.Waiter {
 	q := &question{Question: &store.Question{Sample: evidence.Sample{Presence: evidence.Present, Reading: was}}}
-	if p.queryExtras(ctx, &cost{}, []*question{q}) != nil {
+	if srv.queryExtras(ctx, &cost{}, []*question{q}) != nil {
 		return nil
 	}
 	return q.Sample.Beside.Extra().Waiters
 }
 
-func (p *probe) Queues(ctx context.Context, free []string) map[string]dialect.Queue {
+func (srv *server) Queues(ctx context.Context, free []string) map[string]dialect.Queue {
 	out := make(map[string]dialect.Queue)
 	for keys := range slices.Chunk(free, chunk) {
 		counts := make([][]string, len(keys))
 		for n, key := range keys {
 			counts[n] = dialect.QueueQuestions(key)[0]
 		}
-		lengths, err := p.answersTo(ctx, counts)
+		lengths, err := srv.answersTo(ctx, counts)
 		if err != nil {
 			return out
 		}
@@ -189,7 +189,7 @@ func (p *probe) Queues(ctx context.Context, free []string) map[string]dialect.Qu
 			if length, _ := readInt(lengths[n]); length <= 0 {
 				continue
 			}
-			answers, err := p.answersTo(ctx, dialect.QueueQuestions(key))
+			answers, err := srv.answersTo(ctx, dialect.QueueQuestions(key))
 			if err != nil {
 				return out
 			}
@@ -200,15 +200,15 @@ func (p *probe) Queues(ctx context.Context, free []string) map[string]dialect.Qu
 }
 
 // answersTo sends optional commands in one round trip. The reply to a rejected command is nil.
-func (p *probe) answersTo(ctx context.Context, questions [][]string) ([]any, error) {
-	b := p.batch()
+func (srv *server) answersTo(ctx context.Context, questions [][]string) ([]any, error) {
+	b := srv.batch()
 	asked := make([]*redis.Cmd, len(questions))
 	for n, words := range questions {
-		if p.allowed(words[0]) {
+		if srv.allowed(words[0]) {
 			asked[n] = b.queryWords(ctx, words)
 		}
 	}
-	if _, _, err := p.send(ctx, &cost{}, b); err != nil {
+	if _, _, err := srv.send(ctx, &cost{}, b); err != nil {
 		return nil, err
 	}
 	answers := make([]any, len(asked))
@@ -216,7 +216,7 @@ func (p *probe) answersTo(ctx context.Context, questions [][]string) ([]any, err
 		switch {
 		case cmd == nil:
 		case cmd.Err() != nil:
-			p.note(questions[n][0], cmd.Err())
+			srv.recordRejection(questions[n][0], cmd.Err())
 		default:
 			answers[n] = plain(cmd.Val())
 		}

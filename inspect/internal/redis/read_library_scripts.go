@@ -26,7 +26,7 @@ type scripts struct {
 
 // queryScripts narrows down the library of ambiguous locks by the scripts that the server has cached.
 // One command covers all of them; it reads no data and loads no script.
-func (p *probe) queryScripts(ctx context.Context, c *cost, questions []*question) error {
+func (srv *server) queryScripts(ctx context.Context, c *cost, questions []*question) error {
 	isAmbiguous := func(q *question) bool {
 		return q.Sample.Presence == evidence.Present && q.Sample.Reading.Ambiguous()
 	}
@@ -34,23 +34,23 @@ func (p *probe) queryScripts(ctx context.Context, c *cost, questions []*question
 		return nil
 	}
 
-	p.mu.Lock()
-	known := p.scripts
-	p.mu.Unlock()
-	if now := p.Now(); p.allowed("SCRIPT") && (known.asked.IsZero() || now.Sub(known.asked) >= scriptsAge) {
+	srv.mu.Lock()
+	known := srv.scripts
+	srv.mu.Unlock()
+	if now := srv.Now(); srv.allowed("SCRIPT") && (known.asked.IsZero() || now.Sub(known.asked) >= scriptsAge) {
 		args := []any{"script", "exists"}
 		for _, f := range dialect.Fingerprints() {
 			args = append(args, f.SHA1)
 		}
-		b := p.batch()
+		b := srv.batch()
 		cmd := b.ask(ctx, args...)
-		if _, _, err := p.send(ctx, c, b); err != nil {
+		if _, _, err := srv.send(ctx, c, b); err != nil {
 			return err
 		}
-		known = scripts{asked: now, ran: p.readScripts(cmd)}
-		p.mu.Lock()
-		p.scripts = known
-		p.mu.Unlock()
+		known = scripts{asked: now, ran: srv.readScripts(cmd)}
+		srv.mu.Lock()
+		srv.scripts = known
+		srv.mu.Unlock()
 	}
 	if known.ran == nil {
 		return nil
@@ -71,10 +71,10 @@ func (p *probe) queryScripts(ctx context.Context, c *cost, questions []*question
 }
 
 // readScripts parses the reply to SCRIPT EXISTS. It returns nil after an error.
-func (p *probe) readScripts(cmd *redis.Cmd) func(library string) bool {
+func (srv *server) readScripts(cmd *redis.Cmd) func(library string) bool {
 	reply, err := cmd.Slice()
 	if err != nil {
-		p.note("SCRIPT", err)
+		srv.recordRejection("SCRIPT", err)
 		return nil
 	}
 	known := make([]bool, len(reply))
@@ -85,22 +85,22 @@ func (p *probe) readScripts(cmd *redis.Cmd) func(library string) bool {
 }
 
 // narrow narrows down the library by the cached result of SCRIPT EXISTS.
-func (p *probe) narrow(d dialect.Decoded) dialect.Decoded {
-	p.mu.Lock()
-	ran := p.scripts.ran
-	p.mu.Unlock()
+func (srv *server) narrow(d dialect.Decoded) dialect.Decoded {
+	srv.mu.Lock()
+	ran := srv.scripts.ran
+	srv.mu.Unlock()
 	if ran == nil {
 		return d
 	}
 	return d.Narrow(ran)
 }
 
-func (p *probe) Scripting(ctx context.Context) evidence.Scripting {
-	b := p.batch()
+func (srv *server) Scripting(ctx context.Context) evidence.Scripting {
+	b := srv.batch()
 	c := cost{}
 	// Neither is valid, but a server first checks that the command exists and is permitted.
 	cmds := []interface{ Err() error }{b.ask(ctx, "eval", "", -1), b.ask(ctx, "evalsha", node.UnknownScript, -1)}
-	if _, _, err := p.send(ctx, &c, b); err != nil {
+	if _, _, err := srv.send(ctx, &c, b); err != nil {
 		return evidence.ScriptsRun
 	}
 
@@ -118,16 +118,16 @@ func (p *probe) Scripting(ctx context.Context) evidence.Scripting {
 	if !denied {
 		return evidence.ScriptsRun
 	}
-	return p.needsScripts(ctx, &c)
+	return srv.needsScripts(ctx, &c)
 }
 
 // needsScripts decides whether it is a problem that the user may not run scripts. It is if the user
 // may write lock keys by other commands.
-func (p *probe) needsScripts(ctx context.Context, c *cost) evidence.Scripting {
+func (srv *server) needsScripts(ctx context.Context, c *cost) evidence.Scripting {
 	ask := func(args ...any) (string, error) {
-		b := p.batch()
+		b := srv.batch()
 		cmd := b.ask(ctx, args...)
-		if _, _, err := p.send(ctx, c, b); err != nil {
+		if _, _, err := srv.send(ctx, c, b); err != nil {
 			return "", err
 		}
 		return cmd.Text()
@@ -136,7 +136,7 @@ func (p *probe) needsScripts(ctx context.Context, c *cost) evidence.Scripting {
 	if err != nil {
 		return evidence.ScriptsUnsettled
 	}
-	verdict, err := ask("acl", "dryrun", user, "set", p.Prefix+"x", "x")
+	verdict, err := ask("acl", "dryrun", user, "set", srv.Prefix+"x", "x")
 	switch {
 	case node.Classify(err) == node.Refused:
 		// Redis before 7.0 has no DRYRUN. There a user who may run ACL is an administrator.

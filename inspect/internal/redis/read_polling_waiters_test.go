@@ -91,7 +91,7 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 				readIdleTime()
 			}
 			q.idleIsRecent = q.idle == nil
-			new(probe).decideRead(q)
+			new(server).decideRead(q)
 			if q.read && q.idle == nil {
 				readIdleTime()
 			}

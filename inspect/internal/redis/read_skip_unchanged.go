@@ -22,9 +22,9 @@ type coverage struct {
 
 // unchangedKeys answers questions without a command, from what the search of the same poll has shown.
 type unchangedKeys struct {
-	probe *probe
-	scan  *scanState
-	find  *store.Find
+	server *server
+	scan   *scanState
+	find   *store.Find
 	// written has the names that tracking has reported after the time lastDrained.
 	written     map[string]struct{}
 	lastDrained time.Time
@@ -35,11 +35,11 @@ type unchangedKeys struct {
 }
 
 // newUnchangedKeys is called after the search of a poll. began is the start of that search.
-func (p *probe) newUnchangedKeys(
+func (srv *server) newUnchangedKeys(
 	s *scanState, f *store.Find, began, lastDrained time.Time, written []string,
 ) *unchangedKeys {
 	u := &unchangedKeys{
-		probe:       p,
+		server:      srv,
 		scan:        s,
 		find:        f,
 		lastDrained: lastDrained,
@@ -49,11 +49,11 @@ func (p *probe) newUnchangedKeys(
 		u.written[name] = struct{}{}
 	}
 	if s.Passes > f.Last.Passes && !s.Began.Before(began) && s.Unread == 0 {
-		u.pass = &evidence.Trip{Sent: s.Began, Received: p.Now()}
+		u.pass = &evidence.Trip{Sent: s.Began, Received: srv.Now()}
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	u.redirected = p.redirectedAt
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	u.redirected = srv.redirectedAt
 	return u
 }
 
@@ -63,7 +63,7 @@ func (u *unchangedKeys) answer(a *store.Question) bool {
 		return false
 	}
 	// A missing key of a migrating slot is created on another server, which only a read finds out.
-	staysMissing := a.Ended && (a.Settled || u.probe.of.topology != evidence.Cluster)
+	staysMissing := a.Ended && (a.Settled || u.server.of.topology != evidence.Cluster)
 	switch {
 	case (a.Settled || staysMissing) && u.isUnwritten(a):
 		a.Sample = advanced(a.Before, u.scan.coverage.drained)
@@ -97,15 +97,15 @@ func (u *unchangedKeys) covers(key string, from time.Time) bool {
 // passWouldFind reports whether the pass of this poll would have returned a key as a lock if it existed.
 func (u *unchangedKeys) passWouldFind(key string) bool {
 	s := u.scan
-	p := u.probe
+	srv := u.server
 	if u.pass == nil || s.filter.data.Has(key) {
 		return false
 	}
-	_, isCompanion := p.of.libraries.Place(key)
+	_, isCompanion := srv.of.libraries.Place(key)
 	if isCompanion {
 		return false
 	}
-	return dialect.MatchesAny(s.patterns, key) || s.discover && p.discovers(key)
+	return dialect.MatchesAny(s.patterns, key) || s.discover && srv.discovers(key)
 }
 
 // absentUntil is the last time at which a key that no poll has read did not exist, given that it was missing
@@ -114,7 +114,7 @@ func (u *unchangedKeys) absentUntil(key string, passed time.Time) time.Time {
 	if u == nil || !u.lastDrained.After(passed) || !u.covers(key, passed) {
 		return passed
 	}
-	if _, written := u.written[key]; !written || !u.probe.readsWhenWritten(u.find, key) {
+	if _, written := u.written[key]; !written || !u.server.readsWhenWritten(u.find, key) {
 		return passed
 	}
 	return u.lastDrained
@@ -137,18 +137,18 @@ func advanced(s evidence.Sample, to time.Time) evidence.Sample {
 // skipStillAbsent answers for the ended locks whose keys are still missing, and returns the other questions.
 // A server counts PTTL, EXISTS and TYPE of a missing key in keyspace_misses, which would lower the hit ratio
 // that it reports for a cache. It does not count MEMORY USAGE.
-func (p *probe) skipStillAbsent(ctx context.Context, c *cost, questions []*question) ([]*question, error) {
-	if !p.allowed("MEMORY") || !slices.ContainsFunc(questions, func(q *question) bool { return q.Ended }) {
+func (srv *server) skipStillAbsent(ctx context.Context, c *cost, questions []*question) ([]*question, error) {
+	if !srv.allowed("MEMORY") || !slices.ContainsFunc(questions, func(q *question) bool { return q.Ended }) {
 		return questions, nil
 	}
-	b := p.batch()
+	b := srv.batch()
 	sizes := make(map[*question]*redis.Cmd)
 	for _, q := range questions {
 		if q.Ended {
 			sizes[q] = b.ask(ctx, "memory", "usage", q.Key)
 		}
 	}
-	sent, received, err := p.send(ctx, c, b)
+	sent, received, err := srv.send(ctx, c, b)
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +159,7 @@ func (p *probe) skipStillAbsent(ctx context.Context, c *cost, questions []*quest
 			return false
 		}
 		if !nilReply(size.Err()) {
-			p.note("MEMORY", size.Err())
+			srv.recordRejection("MEMORY", size.Err())
 			return false
 		}
 		q.Sample = evidence.Sample{Asked: at}.Succeeds(q.Before)

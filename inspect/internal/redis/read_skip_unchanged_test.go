@@ -39,7 +39,7 @@ func TestOnlyProvenKeysGoUnread(t *testing.T) {
 		{"read on another server", []change{func(u *unchangedKeys, _ *store.Question) { u.redirected = at(10) }}, false},
 		{"ended and tracked", []change{ended}, true},
 		{"ended and written", []change{ended, func(u *unchangedKeys, _ *store.Question) { u.written[key] = struct{}{} }}, false},
-		{"ended on a shard", []change{ended, func(u *unchangedKeys, _ *store.Question) { u.probe.of.topology = evidence.Cluster }}, false},
+		{"ended on a shard", []change{ended, func(u *unchangedKeys, _ *store.Question) { u.server.of.topology = evidence.Cluster }}, false},
 		{"ended and not found by a pass", []change{scanned}, true},
 		{"outside that pass", []change{scanned, func(u *unchangedKeys, _ *store.Question) { u.scan.patterns = []string{"job:*"} }}, false},
 		{"skipped by that pass", []change{scanned, func(u *unchangedKeys, _ *store.Question) { u.scan.filter.data.Add(key) }}, false},
@@ -47,7 +47,7 @@ func TestOnlyProvenKeysGoUnread(t *testing.T) {
 		scan := &scanState{coverage: coverage{prefixes: []string{"lock:"}, since: start, drained: at(11)}}
 		scan.patterns = []string{"lock:*"}
 		scan.filter.begin(start)
-		u := &unchangedKeys{probe: &probe{of: new(deployment)}, scan: scan, written: make(map[string]struct{}), lastDrained: at(10)}
+		u := &unchangedKeys{server: &server{of: new(deployment)}, scan: scan, written: make(map[string]struct{}), lastDrained: at(10)}
 		before := evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Minute, Asked: when(at(10))}
 		a := &store.Question{Key: key, Known: true, Before: before, Background: true, Settled: true}
 		for _, change := range c.changes {
@@ -61,7 +61,7 @@ func TestOnlyProvenKeysGoUnread(t *testing.T) {
 	}
 }
 
-func TestATrackerCoversOnlyWhatItMustHaveHeard(t *testing.T) {
+func TestATrackerCoversOnlyWhatItMustHaveReceived(t *testing.T) {
 	start := time.Now()
 	now := start
 	tr := &tracker{prefixes: []string{"lock:"}, tracks: true, since: start, lastReceived: start, now: func() time.Time { return now }}

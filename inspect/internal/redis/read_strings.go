@@ -13,7 +13,7 @@ import (
 
 // queryValues reads the strings, in as many round trips as their size needs. GETRANGE fetches only
 // enough to see that a value is longer than any token. GET is the fallback if GETRANGE is rejected.
-func (p *probe) queryValues(ctx context.Context, c *cost, questions []*question) error {
+func (srv *server) queryValues(ctx context.Context, c *cost, questions []*question) error {
 	rest := make([]*question, 0, len(questions))
 	for _, q := range questions {
 		_, wasCollection := collections[q.Before.Reading.Type()]
@@ -29,16 +29,16 @@ func (p *probe) queryValues(ctx context.Context, c *cost, questions []*question)
 
 	for len(rest) > 0 {
 		command := "GETRANGE"
-		if !p.allowed(command) {
+		if !srv.allowed(command) {
 			command = "GET"
 		}
-		n := min(p.batchSize(command), len(rest))
-		if err := p.queryValue(ctx, c, command, rest[:n]); err != nil {
+		n := min(srv.batchSize(command), len(rest))
+		if err := srv.queryValue(ctx, c, command, rest[:n]); err != nil {
 			return err
 		}
 		asked := rest[:n]
 		rest = rest[n:]
-		if command != "GET" && !p.allowed(command) {
+		if command != "GET" && !srv.allowed(command) {
 			for _, q := range asked {
 				if q.Sample.Presence == evidence.Present && q.Sample.Content() == evidence.Unread {
 					q.value = nil
@@ -51,12 +51,12 @@ func (p *probe) queryValues(ctx context.Context, c *cost, questions []*question)
 	return nil
 }
 
-func (p *probe) queryValue(ctx context.Context, c *cost, command string, questions []*question) error {
-	b := p.batch()
-	allowed := p.allowed(command)
+func (srv *server) queryValue(ctx context.Context, c *cost, command string, questions []*question) error {
+	b := srv.batch()
+	allowed := srv.allowed(command)
 	b.cmds = make([]redis.Cmder, 0, len(questions))
 	for _, q := range questions {
-		p.queryIdle(b, q)
+		srv.queryIdle(b, q)
 		switch {
 		case !allowed:
 		case command == "GET":
@@ -68,19 +68,19 @@ func (p *probe) queryValue(ctx context.Context, c *cost, command string, questio
 		}
 	}
 
-	sent, received, err := p.send(ctx, c, b)
+	sent, received, err := srv.send(ctx, c, b)
 	if err != nil {
 		// The replies may have been too large for the timeout.
-		p.noteReplySizes(command, batchBytes*len(questions), len(questions))
+		srv.recordReplySizes(command, batchBytes*len(questions), len(questions))
 		return err
 	}
 
 	at := b.trip(sent, received)
-	clock := p.nodeTime(received)
+	clock := srv.nodeTime(received)
 	bytes := 0
 	for _, q := range questions {
 		if !q.Sample.IdleAsked {
-			p.readIdle(q, at)
+			srv.readIdle(q, at)
 		}
 		cmd := q.value
 		if cmd == nil {
@@ -88,19 +88,19 @@ func (p *probe) queryValue(ctx context.Context, c *cost, command string, questio
 		}
 		if cmd != nil {
 			value, err := cmd.Text()
-			bytes += p.readValue(q, command, value, err, at, clock)
+			bytes += srv.readValue(q, command, value, err, at, clock)
 		} else {
 			q.untyped = true
-			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": " + p.refusal(command)}, "", at)
+			srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": " + srv.refusal(command)}, "", at)
 		}
 	}
-	p.noteReplySizes(command, bytes, len(questions))
+	srv.recordReplySizes(command, bytes, len(questions))
 	return nil
 }
 
 // queryIdle reads the idle time of a key whose value is about to be read, unless that was done.
-func (p *probe) queryIdle(b *batch, q *question) {
-	if q.idle == nil && !q.plain && p.allowed("OBJECT") {
+func (srv *server) queryIdle(b *batch, q *question) {
+	if q.idle == nil && !q.plain && srv.allowed("OBJECT") {
 		q.queryIdle(b)
 	}
 }
@@ -111,43 +111,43 @@ func (q *question) queryIdle(b *batch) {
 }
 
 // readValue parses the reply to GETRANGE or GET, and returns its length. clock is the server's time.
-func (p *probe) readValue(q *question, command, value string, err error, at *evidence.Trip, clock time.Time) int {
+func (srv *server) readValue(q *question, command, value string, err error, at *evidence.Trip, clock time.Time) int {
 	s := &q.Sample
 	switch {
 	case nilReply(err):
-		q.noteMissing(at)
+		q.markMissing(at)
 		return 0
 	case node.Classify(err) == node.Moved:
 		q.moved = err
-		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err), Elsewhere: true}, "", at)
+		srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err), Elsewhere: true}, "", at)
 	case node.Classify(err) == node.WrongType:
 		q.untyped = true
-		p.keep(q, &evidence.Reading{Content: evidence.Foreign, Err: evidence.WhyNoString}, "", at)
+		srv.keep(q, &evidence.Reading{Content: evidence.Foreign, Err: evidence.WhyNoString}, "", at)
 	case err != nil:
-		p.note(command, err)
+		srv.recordRejection(command, err)
 		q.untyped = true
-		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err)}, "", at)
+		srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err)}, "", at)
 		s.Barred = node.Classify(err) == node.Forbidden && !refusesCommand(err)
 	case len(value) > dialect.MaxToken:
-		p.keep(q, &evidence.Reading{Content: evidence.Foreign, Err: evidence.WhyLongValue}, "string", at)
+		srv.keep(q, &evidence.Reading{Content: evidence.Foreign, Err: evidence.WhyLongValue}, "string", at)
 	default:
 		e := dialect.Text(q.Key, value)
 		e.NodeTime = clock
-		p.keepEntry(q, e, at)
+		srv.keepEntry(q, e, at)
 	}
 	return len(value)
 }
 
-// noteMissing records that a key has expired or was deleted after its TTL was read. The sample's time includes the
+// markMissing records that a key has expired or was deleted after its TTL was read. The sample's time includes the
 // round trip that showed this, or an expiry between the two would count as an earlier release.
-func (q *question) noteMissing(at *evidence.Trip) {
+func (q *question) markMissing(at *evidence.Trip) {
 	q.Sample.Presence = evidence.Absent
 	q.Sample.Asked = &evidence.Trip{Sent: q.Sample.Sent(), Received: at.Received}
 }
 
 // keepEntry stores a key's content in its sample. It reuses an equal reading instead of decoding
 // again.
-func (p *probe) keepEntry(q *question, e dialect.Entry, at *evidence.Trip) {
+func (srv *server) keepEntry(q *question, e dialect.Entry, at *evidence.Trip) {
 	q.Sample.Read = at
 	q.Sample.Barred = false
 	q.decoded = false
@@ -160,20 +160,20 @@ func (p *probe) keepEntry(q *question, e dialect.Entry, at *evidence.Trip) {
 		q.Sample.Reading = q.Twin
 		return
 	}
-	q.Sample.Reading = evidence.Decode(e, p.of.libraries)
+	q.Sample.Reading = evidence.Decode(e, srv.of.libraries)
 	q.decoded = true
 }
 
 // keep stores a reading without content, which says why the key was not read.
-func (p *probe) keep(q *question, r *evidence.Reading, kind string, at *evidence.Trip) {
-	r.Recognise(dialect.Entry{Key: q.Key, Type: kind}, p.of.libraries)
+func (srv *server) keep(q *question, r *evidence.Reading, kind string, at *evidence.Trip) {
+	r.Recognise(dialect.Entry{Key: q.Key, Type: kind}, srv.of.libraries)
 	q.Sample.Read = at
 	q.Sample.Reading = r
 }
 
 // nodeTime converts a local time to the server's clock. It is zero if that is unknown.
-func (p *probe) nodeTime(at time.Time) time.Time {
-	clock := p.known().Clock
+func (srv *server) nodeTime(at time.Time) time.Time {
+	clock := srv.known().Clock
 	if !clock.Known {
 		return time.Time{}
 	}
@@ -182,8 +182,8 @@ func (p *probe) nodeTime(at time.Time) time.Time {
 
 // queryKind reads the type of keys that are not strings. It also sends GET where GETRANGE has returned
 // "", which can mean an empty value or a missing key.
-func (p *probe) queryKind(ctx context.Context, c *cost, questions []*question) error {
-	b := p.batch()
+func (srv *server) queryKind(ctx context.Context, c *cost, questions []*question) error {
+	b := srv.batch()
 	for _, q := range questions {
 		s := &q.Sample
 		if s.Presence != evidence.Present || q.collection != "" {
@@ -191,28 +191,28 @@ func (p *probe) queryKind(ctx context.Context, c *cost, questions []*question) e
 		}
 		empty := s.Content() == evidence.Legible && s.Reading.Entry().Value == ""
 		sentGetRange := q.value != nil || q.early
-		if sentGetRange && empty && p.allowed("GET") {
+		if sentGetRange && empty && srv.allowed("GET") {
 			q.get = b.ask(ctx, "get", q.Key)
 		} else {
 			q.get = nil
 		}
-		if q.untyped && p.allowed("TYPE") {
+		if q.untyped && srv.allowed("TYPE") {
 			q.kind = b.ask(ctx, "type", q.Key)
 		}
 	}
 
-	sent, received, err := p.send(ctx, c, b)
+	sent, received, err := srv.send(ctx, c, b)
 	if err != nil {
 		return err
 	}
 	at := b.trip(sent, received)
 	for _, q := range questions {
-		p.readKind(q, at)
+		srv.readKind(q, at)
 	}
 	return nil
 }
 
-func (p *probe) readKind(q *question, at *evidence.Trip) {
+func (srv *server) readKind(q *question, at *evidence.Trip) {
 	s := &q.Sample
 	if s.Presence != evidence.Present {
 		return
@@ -222,30 +222,30 @@ func (p *probe) readKind(q *question, at *evidence.Trip) {
 		_, collection := collections[kind]
 		switch {
 		case err != nil:
-			p.note("TYPE", err)
+			srv.recordRejection("TYPE", err)
 		case kind == "none":
-			q.noteMissing(at)
+			q.markMissing(at)
 			return
 		case collection:
 			q.collection = kind
-			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: s.Err()}, kind, at)
+			srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: s.Err()}, kind, at)
 			return
 		case kind != "string":
-			p.keep(q, &evidence.Reading{Content: evidence.Foreign}, kind, at)
+			srv.keep(q, &evidence.Reading{Content: evidence.Foreign}, kind, at)
 			return
 		default:
-			p.keep(q, &evidence.Reading{Content: s.Content(), Err: s.Err()}, kind, at)
+			srv.keep(q, &evidence.Reading{Content: s.Content(), Err: s.Err()}, kind, at)
 		}
 	}
-	if q.untyped && s.Content() == evidence.Foreign && !p.allowed("TYPE") {
-		p.keep(q, &evidence.Reading{
+	if q.untyped && s.Content() == evidence.Foreign && !srv.allowed("TYPE") {
+		srv.keep(q, &evidence.Reading{
 			Content: evidence.Foreign,
 			Err:     "the key is not a string, and the server rejects TYPE, which dlock needs to read it",
 		}, "", at)
 	}
 	if q.get != nil && s.Content() != evidence.Foreign {
 		value, err := q.get.Text()
-		p.readValue(q, "GET", value, err, at, p.nodeTime(at.Received))
+		srv.readValue(q, "GET", value, err, at, srv.nodeTime(at.Received))
 	}
 }
 
@@ -263,10 +263,10 @@ type replySize struct {
 }
 
 // batchSize is how many values to read at once, given the size of recent ones. GET starts with one.
-func (p *probe) batchSize(command string) int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	f, ok := p.sizes[command]
+func (srv *server) batchSize(command string) int {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	f, ok := srv.sizes[command]
 	most := chunk
 	if command == "GET" {
 		most = min(maxWholeValues, max(1, 2*f.last))
@@ -277,19 +277,19 @@ func (p *probe) batchSize(command string) int {
 	return max(1, min(most, batchBytes/max(1, f.size)))
 }
 
-// noteReplySizes updates the average size of replies. It rises at once and falls gradually.
-func (p *probe) noteReplySizes(command string, bytes, answers int) {
+// recordReplySizes updates the average size of replies. It rises at once and falls gradually.
+func (srv *server) recordReplySizes(command string, bytes, answers int) {
 	if answers == 0 {
 		return
 	}
 	mean := bytes / answers
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.sizes == nil {
-		p.sizes = make(map[string]replySize)
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	if srv.sizes == nil {
+		srv.sizes = make(map[string]replySize)
 	}
-	if f, ok := p.sizes[command]; ok {
+	if f, ok := srv.sizes[command]; ok {
 		mean = max(mean, (f.size+mean)/2)
 	}
-	p.sizes[command] = replySize{size: mean, last: answers}
+	srv.sizes[command] = replySize{size: mean, last: answers}
 }

@@ -17,7 +17,7 @@ func TestEarlyValuesKeepIdleTimesAndLibraries(t *testing.T) {
 	t.Parallel()
 	const uuid, idle = "0f8fad5b-d9cb-469f-a165-70867728950e", 300
 	ctx := t.Context()
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
+	srv, _, client := startServer(t, lab.Config{Kind: lab.Process}, 0)
 	client.Set(ctx, "model", uuid, 0)
 	dump := client.Dump(ctx, "model").Val()
 	subscriber := client.Subscribe(ctx, "registry-channel")
@@ -35,7 +35,7 @@ func TestEarlyValuesKeepIdleTimesAndLibraries(t *testing.T) {
 			about = append(about, store.Question{Key: key})
 		}
 		var c cost
-		if err := p.sample(ctx, &c, about, sampleOptions{quiet: true, early: true}); err != nil {
+		if err := srv.sample(ctx, &c, about, sampleOptions{quiet: true, early: true}); err != nil {
 			t.Fatal(err)
 		}
 		return about, c
@@ -64,14 +64,14 @@ func TestEarlyValuesKeepIdleTimesAndLibraries(t *testing.T) {
 // Large values that follow small ones make the next round trips smaller.
 func TestEarlyValuesLimitTheSizeOfReplies(t *testing.T) {
 	t.Parallel()
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 1)
+	srv, _, client := startServer(t, lab.Config{Kind: lab.Process}, 1)
 	client.Set(t.Context(), "lock:large", strings.Repeat("x", 4000), time.Hour)
 	for _, key := range []string{"lock:0", "lock:large"} {
-		if err := p.sample(t.Context(), &cost{}, []store.Question{{Key: key}}, sampleOptions{early: true}); err != nil {
+		if err := srv.sample(t.Context(), &cost{}, []store.Question{{Key: key}}, sampleOptions{early: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if n := p.batchSize("GETRANGE"); n*4000 > batchBytes {
+	if n := srv.batchSize("GETRANGE"); n*4000 > batchBytes {
 		t.Errorf("%d values are read at once", n)
 	}
 }
@@ -80,20 +80,20 @@ func TestEarlyValuesLimitTheSizeOfReplies(t *testing.T) {
 func TestSecondReadAmongManyKeysKeepsTheIdleTime(t *testing.T) {
 	t.Parallel()
 	const key, idle = "lock:idle", 2 * time.Hour
-	readers := map[string]func(*testing.T, *probe, []store.Question) store.Report{
-		"a batch that waited": func(t *testing.T, p *probe, about []store.Question) store.Report {
+	readers := map[string]func(*testing.T, *server, []store.Question) store.Report{
+		"a batch that waited": func(t *testing.T, srv *server, about []store.Question) store.Report {
 			t.Helper()
-			f := feedOf(p, "lock:*", 1)
+			f := feedOf(srv, "lock:*", 1)
 			f.thorough = true
 			f.batches <- report{Report: store.Report{Answers: about}, at: time.Now().Add(-2 * store.StaleAfter)}
 			return f.Next(t.Context())
 		},
-		"a look": func(t *testing.T, p *probe, about []store.Question) store.Report {
+		"a look": func(t *testing.T, srv *server, about []store.Question) store.Report {
 			t.Helper()
 			for n := range about {
 				about[n] = store.Question{Key: about[n].Key, Before: about[n].Sample, Known: true}
 			}
-			return p.Look(t.Context(), store.Request{About: about, Once: true})
+			return srv.Look(t.Context(), store.Request{About: about, Once: true})
 		},
 	}
 	for name, readAgain := range readers {
@@ -101,7 +101,7 @@ func TestSecondReadAmongManyKeysKeepsTheIdleTime(t *testing.T) {
 			t.Run(name+"/"+between, func(t *testing.T) {
 				t.Parallel()
 				ctx := t.Context()
-				p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 1)
+				srv, _, client := startServer(t, lab.Config{Kind: lab.Process}, 1)
 				dump := client.Dump(ctx, "lock:0").Val()
 				if err := client.Do(ctx, "restore", key, time.Hour.Milliseconds(), dump, "idletime", int(idle.Seconds())).Err(); err != nil {
 					t.Fatal(err)
@@ -110,7 +110,7 @@ func TestSecondReadAmongManyKeysKeepsTheIdleTime(t *testing.T) {
 				for n := range maxDetailedKeys {
 					about = append(about, store.Question{Key: fmt.Sprint("lock:", n)})
 				}
-				if err := p.sample(ctx, &cost{}, about, sampleOptions{quiet: true}); err != nil {
+				if err := srv.sample(ctx, &cost{}, about, sampleOptions{quiet: true}); err != nil {
 					t.Fatal(err)
 				}
 				switch between {
@@ -122,7 +122,7 @@ func TestSecondReadAmongManyKeysKeepsTheIdleTime(t *testing.T) {
 				case "a write of the same value":
 					client.Set(ctx, key, "token", 2*time.Hour)
 				}
-				r := readAgain(t, p, about)
+				r := readAgain(t, srv, about)
 				if r.Err != nil {
 					t.Fatal(r.Err)
 				}

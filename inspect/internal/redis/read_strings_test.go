@@ -12,14 +12,14 @@ import (
 // Otherwise it would count as released, and the expiries of its group as alarms.
 func TestAKeyThatExpiresBetweenTwoRoundTripsIsNotMissingBeforeItsExpiry(t *testing.T) {
 	t.Parallel()
-	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process}, 1)
+	srv, _, _ := startServer(t, lab.Config{Kind: lab.Process}, 1)
 	afterTTL := evidence.Sample{
 		Presence: evidence.Present,
 		Asked:    when(time.Now().Add(-time.Second)),
 		Life:     200 * time.Millisecond,
 	}
 	q := &question{Question: &store.Question{Key: "lock:expired", Sample: afterTTL}, plain: true}
-	if err := p.queryValue(t.Context(), &cost{}, "GET", []*question{q}); err != nil {
+	if err := srv.queryValue(t.Context(), &cost{}, "GET", []*question{q}); err != nil {
 		t.Fatal(err)
 	}
 	if q.Sample.Presence != evidence.Absent || q.Sample.Received().Before(afterTTL.Expiry().At) {

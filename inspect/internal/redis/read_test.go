@@ -12,10 +12,10 @@ import (
 
 func TestKeysThatNeedNoReadCostNoRoundTrips(t *testing.T) {
 	t.Parallel()
-	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process}, 0)
-	now := p.Now()
+	srv, _, _ := startServer(t, lab.Config{Kind: lab.Process}, 0)
+	now := srv.Now()
 	unchanged := &unchangedKeys{
-		probe:       p,
+		server:      srv,
 		scan:        &scanState{coverage: coverage{prefixes: []string{"lock:"}, since: now, drained: now}},
 		lastDrained: now,
 	}
@@ -32,7 +32,7 @@ func TestKeysThatNeedNoReadCostNoRoundTrips(t *testing.T) {
 			about[n] = store.Question{Key: fmt.Sprint("lock:", n), Known: true, Before: held, Settled: n%c.readOneIn != 0}
 		}
 		var spent cost
-		if err := p.sample(t.Context(), &spent, about, sampleOptions{unchanged: unchanged}); err != nil {
+		if err := srv.sample(t.Context(), &spent, about, sampleOptions{unchanged: unchanged}); err != nil {
 			t.Fatal(err)
 		}
 		if spent.trips != c.trips {

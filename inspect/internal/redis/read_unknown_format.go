@@ -24,7 +24,7 @@ const (
 
 // rawReader sends one command at a time, and none after a failure of the node.
 type rawReader struct {
-	*probe
+	*server
 	cost *cost
 	raw  *dialect.Raw
 	// bytes is the key's memory usage, or 0 if that is unknown.
@@ -33,22 +33,22 @@ type rawReader struct {
 }
 
 // readRaw replaces the reading of a key whose type is known.
-func (p *probe) readRaw(ctx context.Context, c *cost, q *question) error {
+func (srv *server) readRaw(ctx context.Context, c *cost, q *question) error {
 	s := &q.Sample
 	wasReadHere := q.read && q.moved == nil
 	if s.Presence != evidence.Present || !wasReadHere || s.Reading.Type() == "" {
 		return nil
 	}
-	_, isOrdinaryToken := s.Reading.Holder(p.Raw.Token)
-	if isOrdinaryToken && p.Raw.Token != "" && s.Reading.Raw() == nil {
+	_, isOrdinaryToken := s.Reading.Holder(srv.Raw.Token)
+	if isOrdinaryToken && srv.Raw.Token != "" && s.Reading.Raw() == nil {
 		return nil
 	}
 
 	raw := &dialect.Raw{Key: q.Key, Type: s.Reading.Type()}
-	if p.Raw.Only && len(p.Raw.Names) > 0 {
-		raw.Picked = p.Raw.Names[0]
+	if srv.Raw.Only && len(srv.Raw.Names) > 0 {
+		raw.Picked = srv.Raw.Names[0]
 	}
-	r := rawReader{probe: p, cost: c, raw: raw}
+	r := rawReader{server: srv, cost: c, raw: raw}
 	r.read(ctx, s.Reading.Entry())
 	raw.Entries = slices.DeleteFunc(raw.Entries, func(e dialect.RawEntry) bool { return !r.isSelected(e) })
 	r.readFieldExpiries(ctx)
@@ -68,7 +68,7 @@ func (p *probe) readRaw(ctx context.Context, c *cost, q *question) error {
 	s.Reading = &evidence.Reading{Content: evidence.Legible}
 	s.Beside = nil
 	s.Reading.Take(e, d, raw)
-	return p.queryFieldTTLs(ctx, c, []*question{q})
+	return srv.queryFieldTTLs(ctx, c, []*question{q})
 }
 
 func (r *rawReader) isSelected(e dialect.RawEntry) bool {

@@ -13,24 +13,24 @@ import (
 	"dlock/lockcore/node"
 )
 
-func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
-	return p.sendAction(ctx, p.scripter(ctx), a)
+func (srv *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
+	return srv.sendAction(ctx, srv.scripter(ctx), a)
 }
 
-func (p *probe) scripter(ctx context.Context) redis.Scripter {
+func (srv *server) scripter(ctx context.Context) redis.Scripter {
 	switch {
-	case p.of.topology == evidence.Cluster:
-		return p.of.nodes[0].Client() // follows the slot if it has moved
+	case srv.of.topology == evidence.Cluster:
+		return srv.of.nodes[0].Client() // follows the slot if it has moved
 	case ctx.Done() == nil: // a shared round trip must not end with one caller
-		return pipelinedScripts{p.node.Client(), p}
+		return pipelinedScripts{srv.node.Client(), srv}
 	}
-	return p.node.Client()
+	return srv.node.Client()
 }
 
-func (p *probe) sendAction(
+func (srv *server) sendAction(
 	ctx context.Context, client redis.Scripter, a evidence.Action,
 ) (effect dialect.Effect, err error) {
-	wasPrimary := p.known().Role == "master"
+	wasPrimary := srv.known().Role == "master"
 	switch {
 	case a.Undo != nil:
 		effect, err = a.Undo.Run(ctx, client, store.Now)
@@ -47,7 +47,7 @@ func (p *probe) sendAction(
 		if strings.Contains(err.Error(), "can't run this command") { // the error text before Redis 7.2
 			f.Text += " (ACL LOG names it; dlock doctor --acl release prints the rules)"
 		}
-		if wasPrimary && node.Classify(err) == node.Replica && p.reachesPrimary(ctx) {
+		if wasPrimary && node.Classify(err) == node.Replica && srv.reachesPrimary(ctx) {
 			return 0, fmt.Errorf("%w: %w", store.ErrDemoted, f)
 		}
 		return 0, f
@@ -56,8 +56,8 @@ func (p *probe) sendAction(
 }
 
 // reachesPrimary reads the role again, which makes the node follow its address.
-func (p *probe) reachesPrimary(ctx context.Context) bool {
-	return p.readFacts(ctx, &cost{answered: true}) == nil && p.known().Role == "master"
+func (srv *server) reachesPrimary(ctx context.Context) bool {
+	return srv.readFacts(ctx, &cost{answered: true}) == nil && srv.known().Role == "master"
 }
 
 // pipelinedScripts is a client for one server whose concurrent EVALSHA commands share a round trip.
@@ -65,7 +65,7 @@ func (p *probe) reachesPrimary(ctx context.Context) bool {
 // before.
 type pipelinedScripts struct {
 	redis.Scripter // the whole client, if embedded, would compile 1,200 method wrappers
-	probe          *probe
+	server         *server
 }
 
 func (c pipelinedScripts) EvalSha(ctx context.Context, sha1 string, keys []string, args ...any) *redis.Cmd {
@@ -74,8 +74,8 @@ func (c pipelinedScripts) EvalSha(ctx context.Context, sha1 string, keys []strin
 		words = append(words, key)
 	}
 	cmd := redis.NewCmd(ctx, append(words, args...)...)
-	c.probe.releases.Do(cmd, func(cmds []*redis.Cmd) struct{} {
-		sendOnce(ctx, c.probe.node.Client(), cmds)
+	c.server.releases.Do(cmd, func(cmds []*redis.Cmd) struct{} {
+		sendOnce(ctx, c.server.node.Client(), cmds)
 		return struct{}{}
 	})
 	return cmd

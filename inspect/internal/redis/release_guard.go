@@ -22,30 +22,30 @@ type keyWatch struct {
 	begun atomic.Bool
 }
 
-func (p *probe) WatchKey(ctx context.Context, key string) (store.KeyWatch, error) {
-	if p.broken != nil {
-		return nil, failure(p.broken)
+func (srv *server) WatchKey(ctx context.Context, key string) (store.KeyWatch, error) {
+	if srv.broken != nil {
+		return nil, failure(srv.broken)
 	}
-	conn, err := node.DriverOf(p.node).WatchKey(ctx, key)
+	conn, err := node.DriverOf(srv.node).WatchKey(ctx, key)
 	if err != nil {
 		return nil, failure(err)
 	}
-	return &keyWatch{listWatch: listWatch{p, conn, []string{key}, p.Now()}}, nil
+	return &keyWatch{listWatch: listWatch{srv, conn, []string{key}, srv.Now()}}, nil
 }
 
-func (p *probe) MaxWatches() int {
-	if p.broken != nil {
+func (srv *server) MaxWatches() int {
+	if srv.broken != nil {
 		return 0
 	}
-	return p.node.MaxWatches()
+	return srv.node.MaxWatches()
 }
 
-func (p *probe) FreeConnections(ctx context.Context) (free evidence.Maybe[int]) {
-	if p.broken != nil {
+func (srv *server) FreeConnections(ctx context.Context) (free evidence.Maybe[int]) {
+	if srv.broken != nil {
 		return free
 	}
 	info := redis.NewInfoCmd(ctx, "info", "clients")
-	_ = p.node.Client().Process(ctx, info) // a failure leaves no fields
+	_ = srv.node.Client().Process(ctx, info) // a failure leaves no fields
 	limit, _ := strconv.Atoi(info.Item("Clients", "maxclients"))
 	connected, err := strconv.Atoi(info.Item("Clients", "connected_clients"))
 	if err != nil || limit <= 0 {
@@ -56,27 +56,27 @@ func (p *probe) FreeConnections(ctx context.Context) (free evidence.Maybe[int]) 
 
 // listWatch is a connection that has sent WATCH for several keys.
 type listWatch struct {
-	probe *probe
-	conn  *redis.Conn
-	keys  []string
-	since time.Time
+	server *server
+	conn   *redis.Conn
+	keys   []string
+	since  time.Time
 }
 
 // isOnOldPrimary reports whether the watch may have stayed on a demoted server, which gets writes late or never.
-func (w listWatch) isOnOldPrimary() bool { return w.probe.failedOverSince(w.since) }
+func (w listWatch) isOnOldPrimary() bool { return w.server.failedOverSince(w.since) }
 
-func (p *probe) WatchList(ctx context.Context, keys []string) (store.ListWatch, error) {
-	if p.broken != nil {
-		return nil, failure(p.broken)
+func (srv *server) WatchList(ctx context.Context, keys []string) (store.ListWatch, error) {
+	if srv.broken != nil {
+		return nil, failure(srv.broken)
 	}
-	conn, err := node.DriverOf(p.node).WatchKeys(ctx, keys)
+	conn, err := node.DriverOf(srv.node).WatchKeys(ctx, keys)
 	if redis.HasErrorPrefix(err, "CROSSSLOT") { // as on ElastiCache Serverless
 		return nil, &store.OneSlotError{Failure: failure(err), SlotOf: node.Slot}
 	}
 	if err != nil {
 		return nil, failure(err)
 	}
-	return listWatch{p, conn, keys, p.Now()}, nil
+	return listWatch{srv, conn, keys, srv.Now()}, nil
 }
 
 func (w listWatch) Check(ctx context.Context) error {
@@ -98,8 +98,8 @@ func (w *keyWatch) Begin(ctx context.Context) error {
 }
 
 func (w *keyWatch) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
-	tx := &transaction{Scripter: w.probe.scripter(ctx), conn: w.conn}
-	effect, err := w.probe.sendAction(ctx, tx, a)
+	tx := &transaction{Scripter: w.server.scripter(ctx), conn: w.conn}
+	effect, err := w.server.sendAction(ctx, tx, a)
 	if tx.aborted != nil {
 		return 0, tx.aborted
 	}

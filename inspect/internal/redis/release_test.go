@@ -19,7 +19,7 @@ import (
 // The first round finds a server that does not know the script yet.
 func TestConcurrentReleasesGetTheirOwnReplies(t *testing.T) {
 	t.Parallel()
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
+	srv, _, client := startServer(t, lab.Config{Kind: lab.Process}, 0)
 	ctx := context.WithoutCancel(t.Context())
 	for range 2 {
 		var calls sync.WaitGroup
@@ -35,7 +35,7 @@ func TestConcurrentReleasesGetTheirOwnReplies(t *testing.T) {
 			}
 			calls.Go(func() {
 				<-start
-				got, err := p.Release(ctx, action)
+				got, err := srv.Release(ctx, action)
 				if stays := client.Exists(ctx, key).Val() == 1; got != want || err != nil || stays != (want == dialect.Other) {
 					t.Errorf("%s: effect %d, want %d; %v; still there: %v", key, got, want, err, stays)
 				}
@@ -48,7 +48,7 @@ func TestConcurrentReleasesGetTheirOwnReplies(t *testing.T) {
 
 func TestAPipelineWithoutAConnectionFailsEachCommandAsUnsent(t *testing.T) {
 	t.Parallel()
-	_, server, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
+	_, server, client := startServer(t, lab.Config{Kind: lab.Process}, 0)
 	if err := client.ConfigSet(t.Context(), "requirepass", "secret").Err(); err != nil {
 		t.Fatal(err)
 	}

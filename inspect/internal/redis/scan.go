@@ -20,14 +20,14 @@ const (
 
 // search continues a scan, and returns the locks and companions that it found. With an error it
 // returns the locks found until then.
-func (p *probe) search(
+func (srv *server) search(
 	ctx context.Context, c *cost, s *scanState, limit store.Limit,
 ) ([]string, []evidence.Sighting, error) {
-	early, err := p.takeMatched(ctx, c, s)
+	early, err := srv.takeMatched(ctx, c, s)
 	if err != nil {
 		return early, nil, err
 	}
-	names, err := p.scan(ctx, c, s, limit)
+	names, err := srv.scan(ctx, c, s, limit)
 	names = union(names, early)
 	if err != nil {
 		return names, nil, err
@@ -36,7 +36,7 @@ func (p *probe) search(
 	s.sightings = slices.DeleteFunc(s.sightings, func(one evidence.Sighting) bool {
 		return s.isLeftToStream(one.Key) || s.isLeftToStream(one.Of) // without its lock it would seem orphaned
 	})
-	locks, companions, err := p.splitCompanions(ctx, c, s.sightings)
+	locks, companions, err := srv.splitCompanions(ctx, c, s.sightings)
 	if err != nil {
 		return names, nil, err
 	}
@@ -49,37 +49,37 @@ func (p *probe) search(
 
 // scan continues the main pass, and returns the names that are new in this pass. The slice is valid until the
 // next call.
-func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Limit) ([]string, error) {
+func (srv *server) scan(ctx context.Context, c *cost, s *scanState, limit store.Limit) ([]string, error) {
 	s.found = s.found[:0]
 	if !s.running {
-		p.beginPass(s)
+		srv.beginPass(s)
 	}
 	if s.suspendsMainPass() {
 		s.reader.stop()
 		return s.found, nil
 	}
 	if s.reader.isRunning() {
-		if err := p.takePages(ctx, c, s, limit); err != nil {
+		if err := srv.takePages(ctx, c, s, limit); err != nil {
 			return s.found, err
 		}
 	}
 	var err error
 	if s.running && !s.reader.isRunning() {
-		err = p.fetchPages(ctx, c, s, limit)
+		err = srv.fetchPages(ctx, c, s, limit)
 	}
 	return s.found, err
 }
 
-func (p *probe) beginPass(s *scanState) {
-	s.begin(p.Now(), p.Isolated)
+func (srv *server) beginPass(s *scanState) {
+	s.begin(srv.Now(), srv.Isolated)
 	s.others.beginPass()
-	isShortList := s.forms.isEnabled && p.ForReader && !s.isRepeated
+	isShortList := s.forms.isEnabled && srv.ForReader && !s.isRepeated
 	if isShortList {
 		s.filter.reads = make(map[string]int)
 	}
-	p.of.possible.dropMissing(p, s.filter.before)
+	srv.of.possible.dropMissing(srv, s.filter.before)
 	for _, name := range s.exact {
-		if !p.noteCompanion(s, name) && s.seen.Add(name) {
+		if !srv.collectCompanion(s, name) && s.seen.Add(name) {
 			s.found = append(s.found, name)
 		}
 	}
@@ -89,39 +89,39 @@ func (p *probe) beginPass(s *scanState) {
 }
 
 // takePages processes what the reader has fetched since the last poll.
-func (p *probe) takePages(ctx context.Context, c *cost, s *scanState, limit store.Limit) error {
-	same, err := p.isSameServer(ctx, c, s)
+func (srv *server) takePages(ctx context.Context, c *cost, s *scanState, limit store.Limit) error {
+	same, err := srv.isSameServer(ctx, c, s)
 	if err != nil {
 		return err
 	}
 	if !same {
-		p.restartPass(s)
+		srv.restartPass(s)
 		return nil
 	}
 	enough := int(min(maxFound, s.pacer.link().scale(maxFoundOnSlowLink)))
 
 	// This is mostly dlock's own work, so it may take longer than requests to the server would.
-	deadline := p.Now().Add(2 * limit.Wall)
-	for s.running && len(s.found) < enough && !p.Now().After(deadline) {
-		pages, names := s.reader.take(p.Now())
+	deadline := srv.Now().Add(2 * limit.Wall)
+	for s.running && len(s.found) < enough && !srv.Now().After(deadline) {
+		pages, names := s.reader.take(srv.Now())
 		if len(pages) == 0 {
 			return nil
 		}
 		before := *c
-		if err := p.keepLocks(ctx, c, s, names, pages[len(pages)-1].cursor == 0); err != nil {
+		if err := srv.keepLocks(ctx, c, s, names, pages[len(pages)-1].cursor == 0); err != nil {
 			s.reader.stop()
 			return err
 		}
 		reads := c.readTime(before)
 		s.spent += reads
-		s.pacer.charge(reads, p.Now())
-		p.advance(s, pages...)
+		s.pacer.charge(reads, srv.Now())
+		srv.advance(s, pages...)
 	}
 	return nil
 }
 
 // restartPass starts again on a server that has replaced another.
-func (p *probe) restartPass(s *scanState) {
+func (srv *server) restartPass(s *scanState) {
 	s.restarts++
 	if s.restarts > maxRestarts && !s.isRepeated {
 		s.Cut = true
@@ -130,18 +130,18 @@ func (p *probe) restartPass(s *scanState) {
 	}
 	s.abandon()
 	s.found = s.found[:0]
-	p.beginPass(s)
+	srv.beginPass(s)
 }
 
 // fetchPages scans until the pass ends or a limit is reached.
-func (p *probe) fetchPages(ctx context.Context, c *cost, s *scanState, limit store.Limit) error {
-	stalls := stall.StartMeter(p.Now)
+func (srv *server) fetchPages(ctx context.Context, c *cost, s *scanState, limit store.Limit) error {
+	stalls := stall.StartMeter(srv.Now)
 	defer stalls.Stop()
-	start := p.Now()
+	start := srv.Now()
 	spentBefore := s.spent
 	for n := 0; s.running; n++ {
-		s.match(p.mainPattern(s))
-		s.survey.notePattern(s.pattern)
+		s.match(srv.mainPattern(s))
+		s.survey.recordPattern(s.pattern)
 		request := s.pacer.request(&s.pass)
 
 		// Without the server's own timing, the shortest round trip counts as the network's time. If that were a
@@ -149,14 +149,14 @@ func (p *probe) fetchPages(ctx context.Context, c *cost, s *scanState, limit sto
 		// connect or wake an idle server, so the second page gets a measurement too.
 		needsRTT := !request.timed && c.answered && s.budget < 1
 		if needsRTT && n < 2 {
-			before := p.Now()
-			if err := p.ping(ctx, c); err != nil {
+			before := srv.Now()
+			if err := srv.ping(ctx, c); err != nil {
 				return err
 			}
-			start = start.Add(p.Now().Sub(before))
+			start = start.Add(srv.Now().Sub(before))
 		}
 		stalls.Take() // discards stalls before the page
-		if err := p.fetchPage(ctx, c, s, request, stalls); err != nil {
+		if err := srv.fetchPage(ctx, c, s, request, stalls); err != nil {
 			return err
 		}
 		if err := s.pause(ctx); err != nil {
@@ -164,7 +164,7 @@ func (p *probe) fetchPages(ctx context.Context, c *cost, s *scanState, limit sto
 		}
 
 		hasEnough := s.givesUp(s.found) || reached(len(s.found), limit.Names)
-		if hasEnough || reached(p.Now().Sub(start), limit.Wall) || reached(s.spent-spentBefore, limit.Server) {
+		if hasEnough || reached(srv.Now().Sub(start), limit.Wall) || reached(s.spent-spentBefore, limit.Server) {
 			break
 		}
 	}
@@ -175,42 +175,42 @@ func (p *probe) fetchPages(ctx context.Context, c *cost, s *scanState, limit sto
 func reached[T int | time.Duration](used, limit T) bool { return limit > 0 && used >= limit }
 
 // fetchPage gets and processes one page. If the server rejects SCAN, the pass stops without an error.
-func (p *probe) fetchPage(ctx context.Context, c *cost, s *scanState, request pageRequest, stalls *stall.Meter) error {
-	sent := p.Now()
-	replies, roundTrip, err := p.sendAll(ctx, c, request.commands())
+func (srv *server) fetchPage(ctx context.Context, c *cost, s *scanState, request pageRequest, stalls *stall.Meter) error {
+	sent := srv.Now()
+	replies, roundTrip, err := srv.sendAll(ctx, c, request.commands())
 	if err != nil {
 		return err
 	}
-	one, err := request.read(replies, roundTrip, p.networkTime(c, request))
+	one, err := request.read(replies, roundTrip, srv.networkTime(c, request))
 	if errors.Is(err, errBadPage) {
 		return failure(err)
 	}
 	if err != nil {
-		p.note("SCAN", err)
+		srv.recordRejection("SCAN", err)
 		s.stopReaders()
 		s.running = false
 		s.forms.counter = nil
-		s.nextDue = p.Now().Add(factsAge)
+		s.nextDue = srv.Now().Add(factsAge)
 		return nil
 	}
-	p.permit("SCAN")
+	srv.permit("SCAN")
 
-	same, err := p.isSameServer(ctx, c, s)
+	same, err := srv.isSameServer(ctx, c, s)
 	if err != nil {
 		return err
 	}
 	if !same {
-		p.restartPass(s)
+		srv.restartPass(s)
 		return nil
 	}
 	if s.pages == 0 && one.cursor != 0 {
-		if err := p.noteOrigin(ctx, c, s); err != nil {
+		if err := srv.recordOrigin(ctx, c, s); err != nil {
 			return err
 		}
 	}
 
 	before := *c
-	if err := p.keepLocks(ctx, c, s, one.names, one.cursor == 0); err != nil {
+	if err := srv.keepLocks(ctx, c, s, one.names, one.cursor == 0); err != nil {
 		return err
 	}
 	reads := c.since(before, 0).Server
@@ -219,36 +219,36 @@ func (p *probe) fetchPage(ctx context.Context, c *cost, s *scanState, request pa
 	}
 	s.pacer.measure(one)
 	s.account(one, reads, stalls.Take(), sent)
-	p.advance(s, one)
+	srv.advance(s, one)
 	return nil
 }
 
 // networkTime is the round trip of a request without work. No ping precedes a timed page.
-func (p *probe) networkTime(c *cost, request pageRequest) time.Duration {
+func (srv *server) networkTime(c *cost, request pageRequest) time.Duration {
 	if request.timed {
-		return p.shortestRTT()
+		return srv.shortestRTT()
 	}
 	return c.rtt.Value
 }
 
 // keepLocks adds the locks among some names of the main pass to s.found. areLast says that the pass ends with them.
-func (p *probe) keepLocks(ctx context.Context, c *cost, s *scanState, names []string, areLast bool) error {
+func (srv *server) keepLocks(ctx context.Context, c *cost, s *scanState, names []string, areLast bool) error {
 	if s.shared {
 		names = s.seen.Missing(names) // skips what other nodes have found
 	}
-	locks, err := p.pick(ctx, c, s, names)
+	locks, err := srv.selectLocks(ctx, c, s, names)
 	if err != nil {
 		return err
 	}
 	if areLast && s.siblings != nil {
-		isolated, err := p.findIsolated(ctx, c, s)
+		isolated, err := srv.findIsolated(ctx, c, s)
 		if err != nil {
 			return err
 		}
 		locks = append(locks, isolated...)
 	}
 
-	locks, full := s.seen.Sift(locks, p.maxNames(s))
+	locks, full := s.seen.Sift(locks, srv.maxNames(s))
 	s.found = append(s.found, locks...)
 	s.Cut = s.Cut || full
 	if s.discover && !s.leavesMatches && s.exceeds(s.found) {
@@ -261,18 +261,18 @@ func (p *probe) keepLocks(ctx context.Context, c *cost, s *scanState, names []st
 }
 
 // advance moves the main pass past pages that were processed, and reports its progress.
-func (p *probe) advance(s *scanState, pages ...*page) {
+func (srv *server) advance(s *scanState, pages ...*page) {
 	for _, one := range pages {
 		s.advance(one)
 	}
 	percent := 100
 	if s.running && !s.Cut {
-		percent = s.percent(p.keyCount())
+		percent = s.percent(srv.keyCount())
 		s.Percent = percent
 	} else {
-		s.finish(p.keyCount())
+		s.finish(srv.keyCount())
 	}
-	if p.ScanProgress != nil {
-		p.ScanProgress(p.name, percent)
+	if srv.ScanProgress != nil {
+		srv.ScanProgress(srv.name, percent)
 	}
 }

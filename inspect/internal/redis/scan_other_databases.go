@@ -35,7 +35,7 @@ func readDatabase(name, value string) (evidence.Database, bool) {
 }
 
 // keyCount is the size of the inspected database, 0 if it is not known.
-func (p *probe) keyCount() int64 { return keysIn(p.known(), p.node.DB()) }
+func (srv *server) keyCount() int64 { return keysIn(srv.known(), srv.node.DB()) }
 
 func keysIn(f evidence.Facts, number int) int64 {
 	if all := f.Databases; all != nil {
@@ -49,13 +49,13 @@ func keysIn(f evidence.Facts, number int) int64 {
 }
 
 // otherDatabases lists the other databases that have keys, the smallest first.
-func (p *probe) otherDatabases() []evidence.Database {
-	f := p.known()
+func (srv *server) otherDatabases() []evidence.Database {
+	f := srv.known()
 	if f.Databases == nil || f.Cluster {
 		return nil
 	}
 	others := slices.DeleteFunc(slices.Clone(*f.Databases), func(db evidence.Database) bool {
-		return db.Number == p.node.DB()
+		return db.Number == srv.node.DB()
 	})
 	slices.SortStableFunc(others, func(a, b evidence.Database) int { return cmp.Compare(a.Keys, b.Keys) })
 	return others
@@ -78,12 +78,12 @@ func inDatabase(ctx context.Context, n *node.Node, db int, commands ...[]any) ([
 }
 
 // Locate lists the other databases that have some of these keys. PTTL touches no key.
-func (p *probe) Locate(ctx context.Context, keys []string) (found []evidence.Database) {
-	others := p.otherDatabases()
+func (srv *server) Locate(ctx context.Context, keys []string) (found []evidence.Database) {
+	others := srv.otherDatabases()
 	if len(others) == 0 {
 		return nil
 	}
-	n, err := p.node.InDatabase(0)
+	n, err := srv.node.InDatabase(0)
 	if err != nil {
 		return nil
 	}
@@ -112,11 +112,11 @@ func (p *probe) Locate(ctx context.Context, keys []string) (found []evidence.Dat
 
 // counter counts the locks of the other databases by their names. It reads no key, so
 // idle times stay as they are.
-type counter struct {
+type databaseCounter struct {
 	mu     sync.Mutex
 	node   *node.Node      // nil before the first scan
 	done   <-chan struct{} // closes node
-	scans  map[int]*count
+	scans  map[int]*databaseScan
 	retry  time.Time     // after a failure
 	denied bool          // until a refresh
 	rtt    time.Duration // the shortest round trip
@@ -124,7 +124,7 @@ type counter struct {
 }
 
 // count is the state of one database's scan.
-type count struct {
+type databaseScan struct {
 	pass
 	keys        int64 // in the database
 	found, last int   // in this pass, and in the last complete one
@@ -135,12 +135,12 @@ type count struct {
 // countOthers continues the scans of the other databases within a limit, notes the counts
 // in the progress of s, and returns the server time that it took. A failure only leaves
 // the counts unknown.
-func (p *probe) countOthers(
+func (srv *server) countOthers(
 	ctx context.Context, s *scanState, f *store.Find, limit store.Limit, retry bool,
 ) (spent time.Duration) {
-	c := &p.counter
-	others := p.otherDatabases()
-	start := p.Now()
+	c := &srv.counter
+	others := srv.otherDatabases()
+	start := srv.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if retry {
@@ -149,22 +149,22 @@ func (p *probe) countOthers(
 	}
 
 	failed := func() bool { return c.denied || start.Before(c.retry) }
-	hasTimeLeft := func() bool { return spent < limit.Server && p.Now().Sub(start) < limit.Wall }
-	scans := make(map[int]*count, len(others))
+	hasTimeLeft := func() bool { return spent < limit.Server && srv.Now().Sub(start) < limit.Wall }
+	scans := make(map[int]*databaseScan, len(others))
 	for i := range others {
 		db := &others[i]
-		one := cmp.Or(c.scans[db.Number], new(count))
+		one := cmp.Or(c.scans[db.Number], new(databaseScan))
 		one.keys = db.Keys
 		scans[db.Number] = one
 		for !failed() && !start.Before(one.due) && hasTimeLeft() {
-			took, err := p.countPage(ctx, s.pacer, f, db.Number, one)
+			took, err := srv.countPage(ctx, s.pacer, f, db.Number, one)
 			spent += took
 			if err != nil {
 				kind := node.Classify(err)
 				c.retry = start.Add(factsAge)
 				c.denied = kind == node.Forbidden || kind == node.Refused
 				c.scans = nil
-				*one = count{}
+				*one = databaseScan{}
 			}
 		}
 		db.Locks = max(one.found, one.last)
@@ -178,10 +178,10 @@ func (p *probe) countOthers(
 }
 
 // connectCounter opens the counter's connection if it has none, and measures its round trip.
-func (p *probe) connectCounter(ctx context.Context, db int) error {
-	c := &p.counter
+func (srv *server) connectCounter(ctx context.Context, db int) error {
+	c := &srv.counter
 	if c.node == nil || c.done != ctx.Done() {
-		n, err := p.node.InDatabase(0)
+		n, err := srv.node.InDatabase(0)
 		if err != nil {
 			return err
 		}
@@ -194,30 +194,32 @@ func (p *probe) connectCounter(ctx context.Context, db int) error {
 	}
 	// The first round trip connects, and the second one measures the network.
 	for range 2 {
-		sent := p.Now()
+		sent := srv.Now()
 		if _, err := inDatabase(ctx, c.node, db); err != nil {
 			return err
 		}
-		c.rtt = p.Now().Sub(sent)
+		c.rtt = srv.Now().Sub(sent)
 	}
 	return nil
 }
 
 // countPage counts the locks on the next page of a database, and returns the server time that it took.
-func (p *probe) countPage(ctx context.Context, pace *pacer, f *store.Find, db int, one *count) (time.Duration, error) {
-	if err := p.connectCounter(ctx, db); err != nil {
+func (srv *server) countPage(
+	ctx context.Context, pace *pacer, f *store.Find, db int, one *databaseScan,
+) (time.Duration, error) {
+	if err := srv.connectCounter(ctx, db); err != nil {
 		return 0, err
 	}
 	globs := slices.DeleteFunc(slices.Clone(f.Match), func(glob string) bool { return glob == allNames })
 	anyName := f.Survey || f.Discover || len(globs) < len(f.Match)
 	one.match(countingPattern(pace.link(), globs, anyName, one.keys))
-	fetched, err := p.fetchOtherPage(ctx, db, pace.request(&one.pass))
+	fetched, err := srv.fetchOtherPage(ctx, db, pace.request(&one.pass))
 	if err != nil {
 		return 0, err
 	}
 
 	for _, name := range fetched.names {
-		if p.namedLikeLock(name, globs, anyName) {
+		if srv.namedLikeLock(name, globs, anyName) {
 			one.found++
 		}
 	}
@@ -225,21 +227,21 @@ func (p *probe) countPage(ctx context.Context, pace *pacer, f *store.Find, db in
 	one.advance(fetched)
 	if !one.running {
 		rest := max(f.Interval, time.Duration(float64(one.spent)/f.Budget))
-		*one = count{last: one.found, complete: true, due: p.Now().Add(rest)}
+		*one = databaseScan{last: one.found, complete: true, due: srv.Now().Add(rest)}
 	}
 	return fetched.server, nil
 }
 
-func (p *probe) fetchOtherPage(ctx context.Context, db int, request pageRequest) (*page, error) {
-	c := &p.counter
-	stalls := stall.StartMeter(p.Now)
+func (srv *server) fetchOtherPage(ctx context.Context, db int, request pageRequest) (*page, error) {
+	c := &srv.counter
+	stalls := stall.StartMeter(srv.Now)
 	defer stalls.Stop()
-	sent := p.Now()
+	sent := srv.Now()
 	replies, err := inDatabase(ctx, c.node, db, request.commands()...)
 	if err != nil {
 		return nil, err
 	}
-	roundTrip := p.Now().Sub(sent)
+	roundTrip := srv.Now().Sub(sent)
 	c.rtt = min(c.rtt, roundTrip)
 	fetched, err := request.read(replies, roundTrip, c.rtt)
 	if err == nil && !fetched.timed {
@@ -248,8 +250,8 @@ func (p *probe) fetchOtherPage(ctx context.Context, db int, request pageRequest)
 	return fetched, err
 }
 
-func (p *probe) namedLikeLock(name string, globs []string, anyName bool) bool {
-	of := &p.of.libraries
+func (srv *server) namedLikeLock(name string, globs []string, anyName bool) bool {
+	of := &srv.of.libraries
 	if !dialect.MatchesAny(globs, name) {
 		return anyName && of.Suggests(name)
 	}

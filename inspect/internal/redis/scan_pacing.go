@@ -39,9 +39,9 @@ const (
 
 // urgentBytes is the size of a server's pages on a slow link while a user waits. The servers share what the link
 // delivers in a round trip. Smaller pages would leave a distant link idle.
-func (p *probe) urgentBytes() int64 {
-	together := max(urgentPageBytes, int64(p.shortestRTT()/slowLinkPerByte))
-	return min(urgentPageBytes, together/p.of.servers())
+func (srv *server) urgentBytes() int64 {
+	together := max(urgentPageBytes, int64(srv.shortestRTT()/slowLinkPerByte))
+	return min(urgentPageBytes, together/srv.of.serverCount())
 }
 
 // recentPages is what the last pages of a pass have cost.
@@ -89,7 +89,7 @@ type allowance struct {
 
 // pacer sizes the pages of all passes of one scan, and spaces them. It is safe for concurrent use.
 type pacer struct {
-	probe *probe
+	server *server
 	// replaced ends the readers of a scan that no poll continues.
 	replaced atomic.Bool
 
@@ -110,19 +110,19 @@ func (p *pacer) allow(a allowance) {
 
 // request returns the next page of a pass.
 func (p *pacer) request(of *pass) pageRequest {
-	facts := p.probe.known()
+	facts := p.server.known()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	r := pageRequest{cursor: of.cursor, pattern: of.pattern, count: p.count}
-	if p.probe.SizePages && of.recent.count > 0 {
+	if p.server.SizePages && of.recent.count > 0 {
 		r.count = p.size(&of.recent)
 	}
 
-	isWorthTiming := p.count > p.probe.ScanCount || max(p.probe.shortestRTT(), of.recent.roundTrip) > maxUntimed
+	isWorthTiming := p.count > p.server.ScanCount || max(p.server.shortestRTT(), of.recent.roundTrip) > maxUntimed
 	r.timed = isWorthTiming && facts.Clock.Known
-	now := p.probe.Now()
+	now := p.server.Now()
 	isCPUDue := of.pages > 0 && now.Sub(p.cpuAsked) >= cpuInterval
-	if r.timed && isCPUDue && p.probe.allowed("INFO") {
+	if r.timed && isCPUDue && p.server.allowed("INFO") {
 		r.withCPU = true
 		p.cpuAsked = now
 	}
@@ -135,7 +135,7 @@ func (p *pacer) size(last *recentPages) int64 {
 	count := min(int64(p.timePerPage()/perKey), pageGrowth*last.count, maxPageKeys)
 	count = max(count, p.count) // without timing, a delay on the link looks like a slow server
 	count = min(count, last.count*p.bytesPerPage(last)/max(1, last.bytes))
-	count = max(count, p.probe.ScanCount)
+	count = max(count, p.server.ScanCount)
 	if last.timed {
 		count = min(count, max(minPageKeys, int64(pageTime/perKey)))
 	}
@@ -144,11 +144,11 @@ func (p *pacer) size(last *recentPages) int64 {
 
 // timePerPage is the server time up to which a page grows. A longer round trip makes a larger page worthwhile.
 func (p *pacer) timePerPage() time.Duration {
-	return min(pageTime, p.probe.shortestRTT()/4, cmp.Or(p.perPoll, pageTime))
+	return min(pageTime, p.server.shortestRTT()/4, cmp.Or(p.perPoll, pageTime))
 }
 
 func (p *pacer) bytesPerPage(last *recentPages) int64 {
-	l := p.meter.link(p.probe.shortestRTT())
+	l := p.meter.link(p.server.shortestRTT())
 	allowed := l.scale(p.pageBytes)
 	took := last.outside - l.rtt
 	if took <= 0 || last.bytes < measurableBytes {
@@ -161,13 +161,13 @@ func (p *pacer) bytesPerPage(last *recentPages) int64 {
 func (p *pacer) measure(one *page) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.meter.add(one, p.probe.shortestRTT())
+	p.meter.add(one, p.server.shortestRTT())
 }
 
 func (p *pacer) link() link {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.meter.link(p.probe.shortestRTT())
+	return p.meter.link(p.server.shortestRTT())
 }
 
 // charge counts server time against the share, and returns how long the work must wait for earlier work. A negative
@@ -190,7 +190,7 @@ func (p *pacer) charge(server time.Duration, began time.Time) (wait time.Duratio
 // slowDown takes note of the server's load, and postpones all passes by as long as a reply was late. Either the
 // server or the link is then busy with something else.
 func (p *pacer) slowDown(one *page) {
-	rtt := p.probe.shortestRTT()
+	rtt := p.server.shortestRTT()
 	late := one.roundTrip - one.server - rtt
 	usualJitter := rtt / 2
 	p.mu.Lock()
@@ -204,7 +204,7 @@ func (p *pacer) slowDown(one *page) {
 	if excess <= 0 {
 		return
 	}
-	if now := p.probe.Now(); p.free.Before(now) {
+	if now := p.server.Now(); p.free.Before(now) {
 		p.free = now
 	}
 	p.free = p.free.Add(excess)
@@ -214,7 +214,7 @@ func (p *pacer) slowDown(one *page) {
 func (p *pacer) debt() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.free.Sub(p.probe.Now())
+	return p.free.Sub(p.server.Now())
 }
 
 // passTime is how long a pass would take if only its share of the server's time limited it, and if only the link did.
@@ -240,17 +240,17 @@ func (p *pacer) estimate(pattern string, keys int64) passTime {
 	}
 	return passTime{
 		byShare: time.Duration(float64(work) / p.share),
-		byLink:  work + l.transferTime(bytes*p.probe.of.servers()) + time.Duration(pages)*l.rtt,
+		byLink:  work + l.transferTime(bytes*p.server.of.serverCount()) + time.Duration(pages)*l.rtt,
 	}
 }
 
 // allowanceOf returns what the passes of a Watch may use until the next poll.
-func (p *probe) allowanceOf(s *scanState, f *store.Find) allowance {
+func (srv *server) allowanceOf(s *scanState, f *store.Find) allowance {
 	perPoll := max(1, f.Limit.Server)
 	a := allowance{
 		share:     float64(perPoll) / float64(f.Interval),
 		perPoll:   perPoll,
-		count:     p.ScanCount,
+		count:     srv.ScanCount,
 		pageBytes: backgroundPageBytes,
 	}
 	if s.Passes > 0 {
@@ -259,8 +259,8 @@ func (p *probe) allowanceOf(s *scanState, f *store.Find) allowance {
 	if s.wantsOnlyLocks {
 		a.share = max(a.share, singleScanShare)
 	}
-	a.pageBytes = p.urgentBytes()
-	if p.keyCount() > largeKeyspace {
+	a.pageBytes = srv.urgentBytes()
+	if srv.keyCount() > largeKeyspace {
 		a.count *= firstPages
 	}
 	return a
@@ -300,7 +300,7 @@ func (s *scanState) pause(ctx context.Context) error {
 }
 
 // fetchPaced reserves the server time of a page beforehand, so that concurrent passes take turns.
-func fetchPaced(ctx context.Context, from *probe, pace *pacer, of *pass) (*page, error) {
+func fetchPaced(ctx context.Context, from *server, pace *pacer, of *pass) (*page, error) {
 	request := pace.request(of)
 	expected := time.Duration(request.count) * of.recent.costPerKey()
 	reserved := from.Now()
@@ -315,7 +315,7 @@ func fetchPaced(ctx context.Context, from *probe, pace *pacer, of *pass) (*page,
 		return nil, err
 	}
 	stalled := stalls.Take()
-	one, err := request.read(replies, max(0, roundTrip-stalled), pace.probe.shortestRTT())
+	one, err := request.read(replies, max(0, roundTrip-stalled), pace.server.shortestRTT())
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func (d *delayedPages) ProcessPipelineHook(redis.ProcessPipelineHook) redis.Proc
 	}
 }
 
-func (d *delayedPages) probe(t *testing.T) *probe {
+func (d *delayedPages) open(t *testing.T) *server {
 	n, err := node.Open("redis://127.0.0.1:1", node.Options{Dialer: func(context.Context, string, string) (net.Conn, error) {
 		return nil, net.ErrClosed
 	}})
@@ -59,7 +59,7 @@ func (d *delayedPages) probe(t *testing.T) *probe {
 	}
 	t.Cleanup(func() { _ = n.Close() })
 	n.Client().AddHook(d)
-	return Open([]*node.Node{n}, Options{Prefix: "lock:", ScanCount: 500, MaxKeys: 1, Now: d.now}).Layout().Servers[0].(*probe)
+	return Open([]*node.Node{n}, Options{Prefix: "lock:", ScanCount: 500, MaxKeys: 1, Now: d.now}).Layout().Servers[0].(*server)
 }
 
 func TestPagesAreChargedWhenAPollSendsNothingElse(t *testing.T) {
@@ -80,11 +80,11 @@ func TestPagesAreChargedWhenAPollSendsNothingElse(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				d := &delayedPages{network: 30 * time.Millisecond}
-				p := d.probe(t)
-				s := newScan(p, []string{"lock:*"}, budget)
+				srv := d.open(t)
+				s := newScan(srv, []string{"lock:*"}, budget)
 				for _, d.delays = range tt.passes {
 					for len(d.delays) > 0 {
-						if _, err := p.scan(t.Context(), &cost{answered: true}, &s, tt.limit); err != nil {
+						if _, err := srv.scan(t.Context(), &cost{answered: true}, &s, tt.limit); err != nil {
 							t.Fatal(err)
 						}
 					}
@@ -101,9 +101,9 @@ func TestASlowFirstRoundTripIsNotTakenForTheNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := pageDelay{server: 10 * time.Millisecond}
 		d := &delayedPages{delays: []pageDelay{slow, slow, slow}, wakeup: time.Second}
-		p := d.probe(t)
-		s := newScan(p, []string{"lock:*"}, 0.02)
-		if _, err := p.scan(t.Context(), &cost{answered: true}, &s, store.Limit{}); err != nil {
+		srv := d.open(t)
+		s := newScan(srv, []string{"lock:*"}, 0.02)
+		if _, err := srv.scan(t.Context(), &cost{answered: true}, &s, store.Limit{}); err != nil {
 			t.Fatal(err)
 		}
 		if s.spent < 2*slow.server {
@@ -128,20 +128,20 @@ func TestOwnStallsDoNotDelayTheNextScan(t *testing.T) {
 		{"a slow server and a stall in one page", []pageDelay{both}, time.Second},
 		{"a stall in every page", []pageDelay{stall, stall, stall}, 2 * time.Second},
 	} {
-		for name, rest := range map[string]func(*testing.T, *probe, *delayedPages) time.Duration{
-			"inspected database": func(t *testing.T, p *probe, _ *delayedPages) time.Duration {
-				s := newScan(p, []string{"lock:*"}, budget)
-				if _, err := p.scan(t.Context(), new(cost), &s, store.Limit{}); err != nil {
+		for name, rest := range map[string]func(*testing.T, *server, *delayedPages) time.Duration{
+			"inspected database": func(t *testing.T, srv *server, _ *delayedPages) time.Duration {
+				s := newScan(srv, []string{"lock:*"}, budget)
+				if _, err := srv.scan(t.Context(), new(cost), &s, store.Limit{}); err != nil {
 					t.Fatal(err)
 				}
 				return s.Every
 			},
-			"other database": func(t *testing.T, p *probe, d *delayedPages) time.Duration {
-				p.counter.node, p.counter.done = p.node, t.Context().Done()
-				var one count
+			"other database": func(t *testing.T, srv *server, d *delayedPages) time.Duration {
+				srv.counter.node, srv.counter.done = srv.node, t.Context().Done()
+				var one databaseScan
 				for !one.complete {
-					p.counter.rtt = 1 // 0 would be measured again
-					if _, err := p.countPage(t.Context(), newScan(p, nil, budget).pacer, &store.Find{Budget: budget}, 1, &one); err != nil {
+					srv.counter.rtt = 1 // 0 would be measured again
+					if _, err := srv.countPage(t.Context(), newScan(srv, nil, budget).pacer, &store.Find{Budget: budget}, 1, &one); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -151,7 +151,7 @@ func TestOwnStallsDoNotDelayTheNextScan(t *testing.T) {
 			t.Run(tt.name+"/"+name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					d := &delayedPages{delays: append([]pageDelay{{}}, tt.delays...)}
-					charged := time.Duration(float64(rest(t, d.probe(t), d)) * budget)
+					charged := time.Duration(float64(rest(t, d.open(t), d)) * budget)
 					if (charged - tt.charged).Abs() > 20*time.Millisecond {
 						t.Errorf("%v counts against the budget, want %v", charged, tt.charged)
 					}

@@ -23,30 +23,30 @@ func isMuchFaster(one, other time.Duration) bool { return one < other/3*2 }
 
 // needsAllNames reports whether no pattern can stand for the keys that the scan is to find. A search with a
 // survey makes do with the names of that, since the survey reports what it has left out.
-func (p *probe) needsAllNames(s *scanState) bool {
-	reportsAll := p.Scanned != nil && !p.NamesOnly
+func (srv *server) needsAllNames(s *scanState) bool {
+	reportsAll := srv.Scanned != nil && !srv.NamesOnly
 	return s.discover && !s.survey.running || reportsAll || s.covering == allNames
 }
 
 // expectedKeys is the size of the database. If the server does not report it, a long pass is assumed to go on.
-func (p *probe) expectedKeys(of *pass) int64 {
+func (srv *server) expectedKeys(of *pass) int64 {
 	const assumedFactor = 10
-	if keys := p.keyCount(); keys > 0 {
+	if keys := srv.keyCount(); keys > 0 {
 		return keys
 	}
 	return assumedFactor * of.visited
 }
 
 // mainPattern returns the pattern for the next page of the main pass. It only narrows during a pass.
-func (p *probe) mainPattern(s *scanState) string {
+func (srv *server) mainPattern(s *scanState) string {
 	switch {
-	case p.needsAllNames(s):
+	case srv.needsAllNames(s):
 		return allNames
 	case !s.survey.running || s.survey.givenUp:
 		return s.covering
 	}
 
-	keys := p.expectedKeys(&s.pass)
+	keys := srv.expectedKeys(&s.pass)
 	if s.canSurveyAllNames(keys) {
 		return allNames
 	}
@@ -82,9 +82,9 @@ func countingPattern(l link, globs []string, anyName bool, keys int64) string {
 }
 
 // readsAhead reports whether the main pass goes on between polls. A user waits for the first one.
-func (p *probe) readsAhead(s *scanState) bool {
+func (srv *server) readsAhead(s *scanState) bool {
 	const worthAConnection = 5000 // keys on a slow link
-	keys := p.expectedKeys(&s.pass)
+	keys := srv.expectedKeys(&s.pass)
 	takesManyPolls := keys > largeKeyspace || keys-s.visited > s.pacer.link().scale(worthAConnection)
 	return s.Passes == 0 && takesManyPolls
 }
@@ -114,9 +114,9 @@ func (s *scanState) suspendsMainPass() bool {
 }
 
 // needsPass reports whether a matched pass is to begin.
-func (p *probe) needsPass(s *scanState, m *matchedPass) bool {
+func (srv *server) needsPass(s *scanState, m *matchedPass) bool {
 	if !s.suspendsMainPass() {
-		return p.isWorthMatching(s, m.pattern)
+		return srv.isWorthMatching(s, m.pattern)
 	}
 	last := s.matched[len(s.matched)-1]
 	isCoveredByLast := m != last && last.pattern == lockNames && areLockNames(s.patterns)
@@ -124,12 +124,12 @@ func (p *probe) needsPass(s *scanState, m *matchedPass) bool {
 }
 
 // isWorthMatching reports whether a pass with a pattern would end well before the main pass does.
-func (p *probe) isWorthMatching(s *scanState, pattern string) bool {
+func (srv *server) isWorthMatching(s *scanState, pattern string) bool {
 	const measurableAfter = 2 * time.Second
-	keysLeft := max(0, p.expectedKeys(&s.pass)-s.visited)
+	keysLeft := max(0, srv.expectedKeys(&s.pass)-s.visited)
 	main := s.pacer.estimate(allNames, keysLeft)
 	timeLeft := main.total()
-	if elapsed := p.Now().Sub(s.started); elapsed >= measurableAfter && s.visited > 0 {
+	if elapsed := srv.Now().Sub(s.started); elapsed >= measurableAfter && s.visited > 0 {
 		timeLeft = max(timeLeft, elapsed/time.Duration(s.visited)*time.Duration(keysLeft))
 	}
 	if timeLeft <= soon {

@@ -25,18 +25,18 @@ type matchedPass struct {
 }
 
 // startReaders lets the passes of a Watch go on until the next poll.
-func (p *probe) startReaders(ctx context.Context, s *scanState, f *store.Find) {
+func (srv *server) startReaders(ctx context.Context, s *scanState, f *store.Find) {
 	if !s.running || s.pages == 0 {
 		return
 	}
 	job := readerJob{pacer: s.pacer, runID: s.origin.runID, maxIdle: 2*f.Interval + drainGrace}
-	if p.readsAhead(s) && !s.suspendsMainPass() {
+	if srv.readsAhead(s) && !s.suspendsMainPass() {
 		s.reader.start(ctx, job, s.pass)
 	}
 	for _, m := range s.matched {
-		isDue := !m.running && m.names < maxMatchedNames && !p.Now().Before(m.nextDue)
-		if isDue && p.needsPass(s, m) {
-			m.begin(s, p.Now())
+		isDue := !m.running && m.names < maxMatchedNames && !srv.Now().Before(m.nextDue)
+		if isDue && srv.needsPass(s, m) {
+			m.begin(s, srv.Now())
 		}
 		if m.running {
 			m.reader.start(ctx, job, m.pass)
@@ -69,13 +69,13 @@ func (s *scanState) stopReaders() {
 }
 
 // takeMatched returns the locks that the matched passes have found since the last poll, also with an error.
-func (p *probe) takeMatched(ctx context.Context, c *cost, s *scanState) (found []string, err error) {
+func (srv *server) takeMatched(ctx context.Context, c *cost, s *scanState) (found []string, err error) {
 	for _, m := range s.matched {
-		pages, names := m.reader.take(p.Now())
+		pages, names := m.reader.take(srv.Now())
 		if len(pages) == 0 {
 			continue
 		}
-		locks, err := p.pickEarly(ctx, c, s, names)
+		locks, err := srv.selectEarlyLocks(ctx, c, s, names)
 		if err != nil {
 			m.reader.stop()
 			return found, err
@@ -87,7 +87,7 @@ func (p *probe) takeMatched(ctx context.Context, c *cost, s *scanState) (found [
 
 		m.names += len(names)
 		if !m.running {
-			s.noteMatched(m)
+			s.recordMatchedPass(m)
 			m.complete = true
 			// The passes share the budget for repeated scans.
 			m.nextDue = m.started.Add(time.Duration(float64(m.spent) * float64(len(s.matched)) / s.budget))
@@ -98,8 +98,8 @@ func (p *probe) takeMatched(ctx context.Context, c *cost, s *scanState) (found [
 	return found, nil
 }
 
-// noteMatched follows the end of a matched pass.
-func (s *scanState) noteMatched(m *matchedPass) {
+// recordMatchedPass follows the end of a matched pass.
+func (s *scanState) recordMatchedPass(m *matchedPass) {
 	coversGlobs := m.pattern != lockNames || areLockNames(s.patterns)
 	if coversGlobs && m.coversFrom.After(s.MatchBegan) {
 		s.MatchBegan = m.coversFrom
@@ -107,18 +107,18 @@ func (s *scanState) noteMatched(m *matchedPass) {
 }
 
 // isMatched reports whether the pass of [store.Request.Matched] would have reported a key, whatever it stores.
-func (p *probe) isMatched(key string, globs []string) bool {
+func (srv *server) isMatched(key string, globs []string) bool {
 	matches := func(glob string) bool { return glob != allNames && dialect.GlobMatches(glob, key) }
-	return p.of.libraries.Expects(key) && slices.ContainsFunc(globs, matches)
+	return srv.of.libraries.Expects(key) && slices.ContainsFunc(globs, matches)
 }
 
 // matchedPercents returns how far the scan has come with the names that match the globs, and with those that contain
 // the word lock.
-func (p *probe) matchedPercents(s *scanState) (globs, word int) {
+func (srv *server) matchedPercents(s *scanState) (globs, word int) {
 	globs = s.Percent
 	word = s.Percent
 	for _, m := range s.matched {
-		percent := max(s.Percent, m.percent(p.keyCount()))
+		percent := max(s.Percent, m.percent(srv.keyCount()))
 		if m.complete {
 			percent = 100
 		}

@@ -14,11 +14,11 @@ const othersShare = 4
 
 // discover finds names for one poll: by the scan if that is due, and in a Watch by tracking. With an error it returns
 // what it has found until then.
-func (p *probe) discover(
+func (srv *server) discover(
 	ctx context.Context, r *report, s *scanState, f *store.Find, retry bool,
 ) (names []string, companions []evidence.Sighting, err error) {
 	c := &r.cost
-	if !s.survey.last.IsZero() && s.survey.last.Before(p.known().Restarted) {
+	if !s.survey.last.IsZero() && s.survey.last.Before(srv.known().Restarted) {
 		// The count is of keys that the restart may have lost.
 		s.Others = 0
 		s.Outside = 0
@@ -26,13 +26,13 @@ func (p *probe) discover(
 	}
 	s.survey.wanted = f.Survey
 	if s.isRepeated {
-		if err := p.readFirstFacts(ctx, c); err != nil {
+		if err := srv.readFirstFacts(ctx, c); err != nil {
 			return nil, nil, err
 		}
-		r.Written = p.track(ctx, s, f, retry)
-		s.wantsOnlyLocks = s.Passes == 0 && p.OnlyLockNames != nil && p.OnlyLockNames()
-		s.pacer.allow(p.allowanceOf(s, f))
-		if s.Passes == 0 && p.keyCount() > largeKeyspace {
+		r.Written = srv.track(ctx, s, f, retry)
+		s.wantsOnlyLocks = s.Passes == 0 && srv.OnlyLockNames != nil && srv.OnlyLockNames()
+		s.pacer.allow(srv.allowanceOf(s, f))
+		if s.Passes == 0 && srv.keyCount() > largeKeyspace {
 			s.survey.wanted = false // a user waits for the first pass, and the survey can follow
 		}
 	}
@@ -40,44 +40,44 @@ func (p *probe) discover(
 	if retry {
 		s.forms.nextDue = time.Time{}
 	}
-	wasPostponed := s.awaitsFormSearch()
-	due := !wasPostponed && (retry || s.due(p.Now(), f.Background))
-	limit := p.scanOtherDatabases(ctx, s, f, due, retry)
+	wasPostponed := s.awaitsSpotCheck()
+	due := !wasPostponed && (retry || s.due(srv.Now(), f.Background))
+	limit := srv.scanOtherDatabases(ctx, s, f, due, retry)
 	if due {
-		if names, companions, err = p.search(ctx, c, s, limit); err != nil {
+		if names, companions, err = srv.search(ctx, c, s, limit); err != nil {
 			return names, companions, err
 		}
 	}
-	maySearchForms := s.awaitsFormSearch() && !s.givesUp(names)
-	if maySearchForms && (wasPostponed || !p.postponesFormSearch(s)) {
-		sampled, err := p.searchForms(ctx, c, s)
+	maySpotCheck := s.awaitsSpotCheck() && !s.givesUp(names)
+	if maySpotCheck && (wasPostponed || !srv.postponesSpotCheck(s)) {
+		sampled, err := srv.runSpotCheck(ctx, c, s)
 		names = union(names, sampled)
 		if err != nil {
 			return names, companions, err
 		}
 	}
 	if s.isRepeated {
-		p.startReaders(ctx, s, f)
-		s.MatchPercent, s.LockNamesPercent = p.matchedPercents(s)
+		srv.startReaders(ctx, s, f)
+		s.MatchPercent, s.LockNamesPercent = srv.matchedPercents(s)
 	}
-	if f.Survey && p.lacksFirstSurvey(s) {
+	if f.Survey && srv.lacksFirstSurvey(s) {
 		s.Counting = true
 		s.nextDue = time.Time{}
 	}
 
-	names, err = p.findFollowed(ctx, c, s, names)
+	names, err = srv.findFollowed(ctx, c, s, names)
 	if err == nil {
-		names, err = p.findNamedSiblings(ctx, c, s, names)
+		names, err = srv.findNamedSiblings(ctx, c, s, names)
 	}
 	if err != nil || len(r.Written) == 0 {
 		return names, companions, err
 	}
-	locks, more, err := p.hinted(ctx, c, f, r.Written)
+	locks, more, err := srv.splitWritten(ctx, c, f, r.Written)
 	return union(names, locks), append(companions, more...), err
 }
 
 // scanOtherDatabases returns the limit that is left for the inspected one. due says that it is being scanned too.
-func (p *probe) scanOtherDatabases(ctx context.Context, s *scanState, f *store.Find, due, retry bool) store.Limit {
+func (srv *server) scanOtherDatabases(ctx context.Context, s *scanState, f *store.Find, due, retry bool) store.Limit {
 	s.Counting = false
 	if !f.OtherDatabases {
 		return f.Limit
@@ -87,8 +87,8 @@ func (p *probe) scanOtherDatabases(ctx context.Context, s *scanState, f *store.F
 		share.Wall /= othersShare
 		share.Server /= othersShare
 	}
-	began := p.Now()
-	spent := p.countOthers(ctx, s, f, share, retry)
+	began := srv.Now()
+	spent := srv.countOthers(ctx, s, f, share, retry)
 	if s.isPaced() {
 		s.pacer.charge(spent, began)
 	}
@@ -97,25 +97,25 @@ func (p *probe) scanOtherDatabases(ctx context.Context, s *scanState, f *store.F
 	return left
 }
 
-func (p *probe) lacksFirstSurvey(s *scanState) bool {
+func (srv *server) lacksFirstSurvey(s *scanState) bool {
 	if s.Passes != 1 || !s.survey.last.IsZero() {
 		return false
 	}
-	return len(s.patterns) > 0 && !slices.Contains(s.patterns, allNames) && p.allowed("SCAN")
+	return len(s.patterns) > 0 && !slices.Contains(s.patterns, allNames) && srv.allowed("SCAN")
 }
 
 // readFirstFacts reads the server's size and memory before a first scan, so that tracking can
 // begin before the scan does.
-func (p *probe) readFirstFacts(ctx context.Context, c *cost) error {
-	if !p.known().At.IsZero() {
+func (srv *server) readFirstFacts(ctx context.Context, c *cost) error {
+	if !srv.known().At.IsZero() {
 		return nil
 	}
-	if err := p.refreshFacts(ctx, c); err != nil {
+	if err := srv.refreshFacts(ctx, c); err != nil {
 		return err
 	}
 	// That round trip included connecting, so the clock is read again at the end of the poll.
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.connectedAt = p.facts.At.Add(1)
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	srv.connectedAt = srv.facts.At.Add(1)
 	return nil
 }

@@ -39,7 +39,7 @@ type readerJob struct {
 
 // start does nothing while the reader runs or pauses.
 func (r *pageReader) start(ctx context.Context, job readerJob, from pass) {
-	if r.isRunning() || job.pacer.probe.Now().Before(r.nextTry) {
+	if r.isRunning() || job.pacer.server.Now().Before(r.nextTry) {
 		return
 	}
 	ctx, r.cancel = context.WithCancel(ctx)
@@ -85,7 +85,7 @@ func (r *pageReader) fail(now time.Time) {
 
 func (j readerJob) read(ctx context.Context, at pass, pages chan<- *page) {
 	defer close(pages)
-	own, err := j.pacer.probe.withOwnConnection()
+	own, err := j.pacer.server.withOwnConnection()
 	if err != nil {
 		return
 	}
@@ -112,23 +112,23 @@ func (j readerJob) read(ctx context.Context, at pass, pages chan<- *page) {
 	}
 }
 
-// withOwnConnection returns a probe of the same server whose commands do not queue behind those of polls. The caller
+// withOwnConnection returns a server of the same server whose commands do not queue behind those of polls. The caller
 // closes its node.
-func (p *probe) withOwnConnection() (*probe, error) {
-	n, err := p.node.Duplicate()
+func (srv *server) withOwnConnection() (*server, error) {
+	n, err := srv.node.Duplicate()
 	if err != nil {
 		return nil, err
 	}
-	return &probe{name: p.name, node: n, of: p.of, Options: p.Options, facts: p.known()}, nil
+	return &server{name: srv.name, node: n, of: srv.of, Options: srv.Options, facts: srv.known()}, nil
 }
 
 // connectsTo connects, so that this does not count as a slow page. It also compares the run ID, if that is known, since a
 // load balancer may send each connection to another server.
-func (p *probe) connectsTo(ctx context.Context, runID string) bool {
+func (srv *server) connectsTo(ctx context.Context, runID string) bool {
 	if runID == "" {
-		return p.ping(ctx, new(cost)) == nil
+		return srv.ping(ctx, new(cost)) == nil
 	}
-	replies, _, err := p.sendAll(ctx, new(cost), [][]any{{"info", "server"}})
+	replies, _, err := srv.sendAll(ctx, new(cost), [][]any{{"info", "server"}})
 	if err != nil {
 		return false
 	}

@@ -21,13 +21,13 @@ type undelivered struct {
 }
 
 // resume continues the pass after a failed poll if the server is provably the same, and otherwise abandons it.
-func (p *probe) resume(ctx context.Context, c *cost, s *scanState, f *store.Find) error {
+func (srv *server) resume(ctx context.Context, c *cost, s *scanState, f *store.Find) error {
 	if !s.running || s.origin.runID == "" || f.SlotsMoved {
 		s.abandon()
 		return nil
 	}
 	s.origin.hadOutage = true
-	same, err := p.isSameServer(ctx, c, s)
+	same, err := srv.isSameServer(ctx, c, s)
 	if err == nil && !same {
 		s.abandon()
 	}
@@ -35,32 +35,32 @@ func (p *probe) resume(ctx context.Context, c *cost, s *scanState, f *store.Find
 }
 
 // isSameServer reports whether the cursor is valid, as far as is known. That costs a round trip after a new connection.
-func (p *probe) isSameServer(ctx context.Context, c *cost, s *scanState) (bool, error) {
-	connections := p.node.Connections()
+func (srv *server) isSameServer(ctx context.Context, c *cost, s *scanState) (bool, error) {
+	connections := srv.node.Connections()
 	if s.origin.runID == "" || connections == s.origin.connections {
 		return true, nil
 	}
-	if err := p.readFacts(ctx, c); err != nil {
+	if err := srv.readFacts(ctx, c); err != nil {
 		return false, err
 	}
 	s.origin.connections = connections
-	return p.known().RunID == s.origin.runID, nil
+	return srv.known().RunID == s.origin.runID, nil
 }
 
-// noteOrigin follows the first page of a longer pass. The facts that it may read also serve to size the pages.
-func (p *probe) noteOrigin(ctx context.Context, c *cost, s *scanState) error {
+// recordOrigin follows the first page of a longer pass. The facts that it may read also serve to size the pages.
+func (srv *server) recordOrigin(ctx context.Context, c *cost, s *scanState) error {
 	if s.shared { // a feed watches for restarts itself, also between passes
 		return nil
 	}
-	s.origin.connections = p.node.Connections()
-	if !p.known().At.IsZero() && p.reconnected() {
-		if err := p.readFacts(ctx, c); err != nil {
+	s.origin.connections = srv.node.Connections()
+	if !srv.known().At.IsZero() && srv.reconnected() {
+		if err := srv.readFacts(ctx, c); err != nil {
 			return err
 		}
 	}
-	if err := p.readFirstFacts(ctx, c); err != nil {
+	if err := srv.readFirstFacts(ctx, c); err != nil {
 		return err
 	}
-	s.origin.runID = p.known().RunID
+	s.origin.runID = srv.known().RunID
 	return nil
 }

@@ -64,7 +64,7 @@ type passNames struct {
 	others      *otherLocks // nil except in a Watch for one key
 	survey      survey
 	cacheSample cacheSample
-	forms       formState
+	forms       spotCheckState
 	siblings    *siblingCounter // nil unless this pass searches for isolated keys
 	named       namedSiblings   // of that pass, once it has ended
 	firstNames  *scannedNames   // nil except at the start of a Watch that discovers locks
@@ -72,13 +72,13 @@ type passNames struct {
 
 // newScan prepares a scan for the globs. A glob without wildcards is read directly, which needs no
 // pass over a large keyspace. A companion's name is still scanned for, to see whether it exists.
-func newScan(p *probe, globs []string, budget float64) scanState {
-	s := scanState{pacer: &pacer{probe: p}}
-	s.pacer.allow(allowance{share: singleScanShare, count: p.ScanCount, pageBytes: p.urgentBytes()})
+func newScan(srv *server, globs []string, budget float64) scanState {
+	s := scanState{pacer: &pacer{server: srv}}
+	s.pacer.allow(allowance{share: singleScanShare, count: srv.ScanCount, pageBytes: srv.urgentBytes()})
 	s.budget = budget
 	for _, glob := range globs {
 		name, exact := dialect.GlobName(glob)
-		if _, beside := p.of.libraries.Place(name); exact && !beside {
+		if _, beside := srv.of.libraries.Place(name); exact && !beside {
 			s.exact = append(s.exact, name)
 		} else {
 			s.patterns = append(s.patterns, glob)
@@ -89,39 +89,39 @@ func newScan(p *probe, globs []string, budget float64) scanState {
 }
 
 // scanFor returns the scan that a search continues, or a new one.
-func (p *probe) scanFor(f *store.Find) *scanState {
+func (srv *server) scanFor(f *store.Find) *scanState {
 	if s, ok := f.Last.Cursor.(*scanState); ok {
 		s.budget = f.Budget
 		return s
 	}
-	s := new(newScan(p, f.Match, f.Budget))
+	s := new(newScan(srv, f.Match, f.Budget))
 	s.Cursor = s
 	s.giveUp = f.GiveUp
 	s.discover = f.Discover
 	s.isRepeated = f.Interval > 0
 	if slices.Contains(s.patterns, allNames) {
-		p.of.possible.dropSampled()
-		s.forms.completesAll = p.SampleForms && !s.discover && !s.isRepeated
+		srv.of.possible.dropSampled()
+		s.forms.completesAll = srv.SampleForms && !s.discover && !s.isRepeated
 		s.forms.isEnabled = s.forms.completesAll
 	} else {
-		s.forms.isEnabled = p.SampleForms && s.discover
+		s.forms.isEnabled = srv.SampleForms && s.discover
 	}
 	if !s.isRepeated {
 		return s
 	}
-	s.others = newOtherLocks(&p.of.options, &p.of.libraries)
-	p.others.Store(s.others)
+	s.others = newOtherLocks(&srv.of.options, &srv.of.libraries)
+	srv.others.Store(s.others)
 
 	if s.discover {
-		s.firstNames = newScannedNames(p.Now())
+		s.firstNames = newScannedNames(srv.Now())
 	}
-	if p.needsAllNames(s) {
+	if srv.needsAllNames(s) {
 		for _, pattern := range matchedPatterns(s) {
 			s.matched = append(s.matched, &matchedPass{pass: pass{pattern: pattern}})
 		}
 	}
 	// The globs of a Watch can change, and the readers of its earlier scan would use a second share.
-	if earlier := p.pacer.Swap(s.pacer); earlier != nil {
+	if earlier := srv.pacer.Swap(s.pacer); earlier != nil {
 		earlier.replaced.Store(true)
 	}
 	return s

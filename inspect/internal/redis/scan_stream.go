@@ -12,7 +12,7 @@ import (
 // feed scans one node for a Stream and reads the locks in batches. It runs ahead of the Stream as far
 // as its buffer allows, also while the Stream is busy or waits for another node.
 type feed struct {
-	probe    *probe
+	server   *server
 	scan     scanState
 	sort     func([]string) ([]store.Question, []string) // see store.Find
 	thorough bool                                        // see store.Find
@@ -38,28 +38,28 @@ const (
 	maxRestarts = 10
 )
 
-func (p *probe) Feed(ctx context.Context, find store.Find, seen *store.NameSet) store.Feed {
-	f := newFeed(p, find, seen)
+func (srv *server) Feed(ctx context.Context, find store.Find, seen *store.NameSet) store.Feed {
+	f := newFeed(srv, find, seen)
 	go f.run(ctx)
 	return f
 }
 
-func newFeed(p *probe, find store.Find, seen *store.NameSet) *feed {
+func newFeed(srv *server, find store.Find, seen *store.NameSet) *feed {
 	f := &feed{
-		probe:       p,
-		scan:        newScan(p, find.Match, find.Budget),
+		server:      srv,
+		scan:        newScan(srv, find.Match, find.Budget),
 		sort:        find.Sort,
 		most:        find.Limit.Names,
 		thorough:    find.Thorough,
-		runID:       p.known().RunID,
-		connectedAt: p.lastConnect(),
+		runID:       srv.known().RunID,
+		connectedAt: srv.lastConnect(),
 		batches:     make(chan report, 1),
 	}
 	f.scan.seen = seen
 	f.scan.shared = true
 	f.scan.survey.wanted = find.Survey
 	f.scan.unthrottled = find.Budget >= 1
-	if f.scan.unthrottled && int64(f.most) >= 2*p.ScanCount {
+	if f.scan.unthrottled && int64(f.most) >= 2*srv.ScanCount {
 		// Fewer, larger pages, since each one queues behind the reads of earlier batches.
 		f.scan.pacer.count *= 2
 	}
@@ -158,7 +158,7 @@ func (f *feed) find(ctx context.Context) report {
 		cost:   cost{answered: true, awaitsReconnect: true},
 	}
 	limit := store.Limit{Names: f.most, Wall: batchTime}
-	names, companions, err := f.probe.search(ctx, &r.cost, &f.scan, limit)
+	names, companions, err := f.server.search(ctx, &r.cost, &f.scan, limit)
 	r.Companions = companions
 	r.Err = err
 	r.Answers, r.Others = f.sort(names)
@@ -166,12 +166,12 @@ func (f *feed) find(ctx context.Context) report {
 	r.Progress = new(f.scan.Progress)
 	r.Progress.Over = !f.scan.running
 
-	if r.Err == nil && f.probe.reconnected() {
-		r.Err = f.probe.refreshFacts(ctx, &r.cost)
+	if r.Err == nil && f.server.reconnected() {
+		r.Err = f.server.refreshFacts(ctx, &r.cost)
 	}
 
-	run := f.probe.known().RunID
-	connectedAt := f.probe.lastConnect()
+	run := f.server.known().RunID
+	connectedAt := f.server.lastConnect()
 	mayHaveRestarted := run == "" && !connectedAt.Equal(f.connectedAt)
 	if run != f.runID || mayHaveRestarted && f.restarts < maxRestarts {
 		// A cursor is invalid after a restart.
@@ -191,8 +191,8 @@ func (f *feed) find(ctx context.Context) report {
 // ask reads the keys of a batch.
 func (f *feed) ask(ctx context.Context, r *report) {
 	if r.Err == nil {
-		r.at = f.probe.Now()
-		r.Err = f.probe.sample(ctx, &r.cost, r.Answers, sampleOptions{
+		r.at = f.server.Now()
+		r.Err = f.server.sample(ctx, &r.cost, r.Answers, sampleOptions{
 			plain: r.Plain,
 			quiet: f.thorough,
 			early: f.thorough,
@@ -207,7 +207,7 @@ func (f *feed) Next(ctx context.Context) store.Report {
 	if !ok {
 		return store.Report{Err: failure(ctx.Err())}
 	}
-	if r.Err == nil && f.probe.Now().Sub(r.at) > store.StaleAfter {
+	if r.Err == nil && f.server.Now().Sub(r.at) > store.StaleAfter {
 		for n := range r.Answers {
 			a := &r.Answers[n]
 			a.Before = a.Sample
@@ -216,11 +216,11 @@ func (f *feed) Next(ctx context.Context) store.Report {
 		}
 		f.ask(ctx, &r)
 	}
-	if r.Err == nil && f.probe.reconnected() {
-		r.Err = f.probe.refreshFacts(ctx, &r.cost)
+	if r.Err == nil && f.server.reconnected() {
+		r.Err = f.server.refreshFacts(ctx, &r.cost)
 	}
 	if r.Err != nil {
 		r.Others = r.names()
 	}
-	return f.probe.finish(&r)
+	return f.server.finish(&r)
 }

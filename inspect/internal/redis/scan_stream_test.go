@@ -14,8 +14,8 @@ import (
 	"dlock/lockcore/node"
 )
 
-// probeOn starts a node with so many locks, and returns what asks it.
-func probeOn(t *testing.T, c lab.Config, locks int) (*probe, *lab.Node, *redis.Client) {
+// startServer starts a node with so many locks, and returns what asks it.
+func startServer(t *testing.T, c lab.Config, locks int) (*server, *lab.Node, *redis.Client) {
 	t.Helper()
 	c.Nodes = 1
 	l := labtest.Start(t, c)
@@ -33,11 +33,11 @@ func probeOn(t *testing.T, c lab.Config, locks int) (*probe, *lab.Node, *redis.C
 		t.Fatal(err)
 	}
 	d := Open([]*node.Node{n}, Options{Prefix: "lock:", ScanCount: 500, MaxKeys: 1 << 20, Now: time.Now})
-	return d.Layout().Servers[0].(*probe), l.Nodes()[0], client
+	return d.Layout().Servers[0].(*server), l.Nodes()[0], client
 }
 
-func feedOf(p *probe, glob string, budget float64) *feed {
-	return newFeed(p,
+func feedOf(srv *server, glob string, budget float64) *feed {
+	return newFeed(srv,
 		store.Find{Match: []string{glob}, Budget: budget, Limit: store.Limit{Names: 2000}, Sort: func(names []string) (about []store.Question, _ []string) {
 			for _, name := range names {
 				about = append(about, store.Question{Key: name})
@@ -49,12 +49,12 @@ func feedOf(p *probe, glob string, budget float64) *feed {
 // Only locks that are listed count as listed, however the names are looked for: what is
 // left of others is reported.
 func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 1)
+	srv, _, client := startServer(t, lab.Config{Kind: lab.Embedded}, 1)
 	client.Set(t.Context(), "jobs", "token", time.Hour)
 	for _, globs := range [][]string{{"lock:*"}, {"a*", "b*", "c*", "lock:*"}} {
-		scan := newScan(p, globs, 1)
+		scan := newScan(srv, globs, 1)
 		scan.seen, scan.shared = store.NewNameSet(), true
-		if _, _, err := p.search(t.Context(), &cost{}, &scan, store.Limit{}); err != nil || !scan.seen.Has("lock:0") || scan.seen.Has("jobs") {
+		if _, _, err := srv.search(t.Context(), &cost{}, &scan, store.Limit{}); err != nil || !scan.seen.Has("lock:0") || scan.seen.Has("jobs") {
 			t.Errorf("%q: %d names, %v", globs, scan.seen.Len(), err)
 		}
 	}
@@ -62,9 +62,9 @@ func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
 
 // The consumer of the locks may let them wait, as a pager does. What has ended by then is
 // not handed on as if it were there.
-func TestLotsThatWaitedAreAskedAboutAnew(t *testing.T) {
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 2)
-	feed := feedOf(p, "lock:*", 1)
+func TestBatchesThatWaitedAreReadAgain(t *testing.T) {
+	srv, _, client := startServer(t, lab.Config{Kind: lab.Embedded}, 2)
+	feed := feedOf(srv, "lock:*", 1)
 	for _, waited := range []time.Duration{0, 2 * store.StaleAfter} {
 		feed.batches = make(chan report, 1)
 		r := report{Report: store.Report{Answers: []store.Question{{Key: "lock:0"}, {Key: "lock:1"}}}}
@@ -88,8 +88,8 @@ func TestLotsThatWaitedAreAskedAboutAnew(t *testing.T) {
 // Where a server does not tell which run it is, a restart is known by its connections.
 func TestStreamLosesNothingInARestartWithoutInfo(t *testing.T) {
 	const many = 40_000
-	p, server, _ := probeOn(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, many)
-	feed := feedOf(p, "lock:*", 1)
+	srv, server, _ := startServer(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, many)
+	feed := feedOf(srv, "lock:*", 1)
 	found := 0
 	for more, batches := true, 0; more; batches++ {
 		if batches == 8 {
@@ -111,10 +111,10 @@ func TestStreamLosesNothingInARestartWithoutInfo(t *testing.T) {
 
 // Something on the way may close connections all the time.
 func TestFeedEndsThoughConnectionsDoNotLast(t *testing.T) {
-	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, 10)
-	feed := feedOf(p, "lock:*", 1)
+	srv, _, _ := startServer(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, 10)
+	feed := feedOf(srv, "lock:*", 1)
 	for n := 0; ; n++ {
-		p.connectedAt = time.Now()
+		srv.connectedAt = time.Now()
 		r := feed.find(t.Context())
 		if r.Err != nil || n > 100 {
 			t.Fatalf("after %d times: %v", n, r.Err)

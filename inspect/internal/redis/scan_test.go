@@ -103,7 +103,7 @@ func TestAGivenCountIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := keyspace(50_000, laptopRTT)
 		search := server.search(t, "lock:*")
-		search.probe.SizePages = false
+		search.server.SizePages = false
 		search.poll(t, nil)
 		if u := server.takeUsage(); u.smallest != 500 || u.largest != 500 {
 			t.Errorf("%+v", u)
@@ -114,7 +114,7 @@ func TestAGivenCountIsKept(t *testing.T) {
 func TestAFeedPausesAlsoWithoutLocks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := keyspace(1_000_000, nearbyRTT)
-		feed := feedOf(server.probe(t), "nothing:*", 0.02)
+		feed := feedOf(server.open(t), "nothing:*", 0.02)
 		start := time.Now()
 		for r := (store.Report{Progress: new(store.Progress)}); !r.Progress.Over; {
 			r = feed.find(t.Context()).Report
@@ -152,7 +152,7 @@ func TestALockThatAMatchedPassHasNotFoundIsNew(t *testing.T) {
 		began := time.Now()
 		isNew := func(key string, globs ...string) bool {
 			about := []store.Question{{Key: key}}
-			search.probe.presumeAbsent(about, store.Request{Matched: search.Last.MatchBegan, Match: globs, PassedAll: true}, nil)
+			search.server.presumeAbsent(about, store.Request{Matched: search.Last.MatchBegan, Match: globs, PassedAll: true}, nil)
 			return about[0].Known
 		}
 		for search.Last.MatchPercent < 100 && search.Last.Passes == 0 {
@@ -189,7 +189,7 @@ func TestAScanOfOnlyLockNamesSuspendsTheOthers(t *testing.T) {
 			search := server.search(t, "lock:*")
 			search.Discover = true
 			var onlyLockNames atomic.Bool
-			search.probe.OnlyLockNames = onlyLockNames.Load
+			search.server.OnlyLockNames = onlyLockNames.Load
 			search.watch(t, 2*time.Second, nil)
 
 			onlyLockNames.Store(true)
@@ -376,7 +376,7 @@ func TestTheSampleOfACacheIsBoundedAndIncludesRareNames(t *testing.T) {
 func TestASecondConnectionToAnotherServerGetsNoCursor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := keyspace(200_000, laptopRTT)
-		job := readerJob{pacer: newScan(server.probe(t), nil, 1).pacer, runID: "another", maxIdle: time.Second}
+		job := readerJob{pacer: newScan(server.open(t), nil, 1).pacer, runID: "another", maxIdle: time.Second}
 		pages := make(chan *page, maxQueuedPages)
 		job.read(t.Context(), pass{pattern: "lock:*", cursor: 500, running: true}, pages)
 		if len(pages) > 0 {

@@ -20,8 +20,8 @@ func (s *survey) begin(now time.Time) {
 	s.running = s.wanted && now.Sub(s.last) >= surveyEvery
 }
 
-// notePattern records what the pattern of a page hides from the survey.
-func (s *survey) notePattern(pattern string) {
+// recordPattern records what the pattern of a page hides from the survey.
+func (s *survey) recordPattern(pattern string) {
 	s.narrowed = s.narrowed || pattern != allNames
 	s.givenUp = s.givenUp || pattern != allNames && pattern != lockNames
 }

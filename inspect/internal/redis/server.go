@@ -18,12 +18,12 @@ import (
 	"dlock/lockcore/node"
 )
 
-// probe is the [store.Server] for one Redis server. It sends the scans, reads and releases, and remembers what
+// server is the [store.Server] for one Redis server. It sends the scans, reads and releases, and remembers what
 // they showed about the server, such as its round-trip time and the commands that it rejects.
 //
 // Its name and node are fixed once it is in use: when another server becomes the primary, the [deployment]
-// replaces the probe. Concurrent requests share it and update what it remembers; mu guards the fields below it.
-type probe struct {
+// replaces the server. Concurrent requests share it and update what it remembers; mu guards the fields below it.
+type server struct {
 	others atomic.Pointer[otherLocks] // of the scan of a Watch
 
 	name string
@@ -39,11 +39,11 @@ type probe struct {
 	// of an ASK, whose commands need ASKING.
 	redirected, asking bool
 
-	hints    hints
-	counter  counter
+	tracking trackingPolicy
+	counter  databaseCounter
 	pacer    atomic.Pointer[pacer] // of the latest scan of a Watch
 	releases store.Batcher[*redis.Cmd, struct{}]
-	// firstReads has an evidence.Sample by key, see [probe.keepFirstRead].
+	// firstReads has an evidence.Sample by key, see [server.keepFirstRead].
 	firstReads sync.Map
 
 	mu           sync.Mutex
@@ -67,7 +67,7 @@ type cost struct {
 	wire     time.Duration
 	rtt      evidence.Maybe[time.Duration] // the shortest
 
-	awaitsReconnect bool // see [probe.awaitReconnect]
+	awaitsReconnect bool // see [server.awaitReconnect]
 }
 
 func (c *cost) add(commands int, took time.Duration) {
@@ -80,44 +80,44 @@ func (c *cost) add(commands int, took time.Duration) {
 }
 
 // allowed reports whether the server has not rejected a command.
-func (p *probe) allowed(command string) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	_, no := p.refused[command]
+func (srv *server) allowed(command string) bool {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	_, no := srv.refused[command]
 	return !no
 }
 
 // refusal returns the error with which the server rejected a command, "" if it did not.
-func (p *probe) refusal(command string) string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.refused[command]
+func (srv *server) refusal(command string) string {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	return srv.refused[command]
 }
 
 // permit clears a command's rejection.
-func (p *probe) permit(command string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.refused, command)
+func (srv *server) permit(command string) {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	delete(srv.refused, command)
 }
 
 // resetRejections makes the next request try all commands again: the ACL or the server may have
 // changed.
-func (p *probe) resetRejections() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.refused = nil
+func (srv *server) resetRejections() {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	srv.refused = nil
 	// The old facts stay for comparison, and all are read again.
-	p.facts.SetAt = time.Time{}
-	p.scripts.asked = time.Time{}
+	srv.facts.SetAt = time.Time{}
+	srv.scripts.asked = time.Time{}
 }
 
 // denied lists the rejected commands, and those among them that the server does not have.
-func (p *probe) denied() (all, removed []string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, command := range slices.Sorted(maps.Keys(p.refused)) {
-		if !strings.Contains(p.refused[command], unknownCommand) {
+func (srv *server) denied() (all, removed []string) {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	for _, command := range slices.Sorted(maps.Keys(srv.refused)) {
+		if !strings.Contains(srv.refused[command], unknownCommand) {
 			all = append(all, command)
 		} else if command != "HPTTL" { // without it no field expires, so nothing is missed
 			all = append(all, command)
@@ -131,7 +131,7 @@ func (p *probe) denied() (all, removed []string) {
 const unknownCommand = "unknown command"
 
 // note remembers that a command was rejected. It ignores errors about one key, such as WRONGTYPE.
-func (p *probe) note(command string, err error) {
+func (srv *server) recordRejection(command string, err error) {
 	switch node.Classify(err) {
 	case node.Forbidden:
 		if !refusesCommand(err) {
@@ -141,12 +141,12 @@ func (p *probe) note(command string, err error) {
 	default:
 		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.refused == nil {
-		p.refused = make(map[string]string)
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	if srv.refused == nil {
+		srv.refused = make(map[string]string)
 	}
-	p.refused[command] = node.Explain(err)
+	srv.refused[command] = node.Explain(err)
 }
 
 // refusesCommand reports whether a NOPERM error is about a command rather than a key. It ignores the
@@ -175,12 +175,12 @@ func nodeError(err error) error {
 type batch struct {
 	cmds   []redis.Cmder
 	asking bool
-	peeked node.Peeked // set by [probe.send]
+	peeked node.Peeked // set by [server.send]
 	// pubsub has the PUBSUB queries by their last argument, so that locks with the same prefix share one.
 	pubsub map[string]*answer
 }
 
-// ask adds a command and returns it. Its result is set by [probe.send].
+// ask adds a command and returns it. Its result is set by [server.send].
 func (b *batch) ask(ctx context.Context, args ...any) *redis.Cmd {
 	cmd := redis.NewCmd(ctx, args...)
 	b.add(cmd)
@@ -208,16 +208,16 @@ func (b *batch) trip(sent, received time.Time) *evidence.Trip {
 	return &evidence.Trip{Sent: sent, Received: received, KeptIdleTimes: b.peeked.KeptIdleTimes}
 }
 
-func (p *probe) batch() *batch {
-	return &batch{asking: p.asking}
+func (srv *server) batch() *batch {
+	return &batch{asking: srv.asking}
 }
 
 // send runs the batch in one round trip, and returns its start and end. If a node that has been
 // replying times out or closes the connection, send retries once, so that a glitch is not reported as
 // an outage. The error is an [evidence.Failure]; errors of single commands stay in them.
-func (p *probe) send(ctx context.Context, c *cost, b *batch) (sent, received time.Time, err error) {
+func (srv *server) send(ctx context.Context, c *cost, b *batch) (sent, received time.Time, err error) {
 	if len(b.cmds) == 0 {
-		now := p.Now()
+		now := srv.Now()
 		return now, now, ctx.Err()
 	}
 	if err := ctx.Err(); err != nil {
@@ -229,19 +229,19 @@ func (p *probe) send(ctx context.Context, c *cost, b *batch) (sent, received tim
 		for _, cmd := range b.cmds {
 			cmd.SetErr(nil)
 		}
-		sent, received, err = p.exchange(ctx, c, b)
+		sent, received, err = srv.exchange(ctx, c, b)
 	}
-	sent, received, err = p.exchange(ctx, c, b)
+	sent, received, err = srv.exchange(ctx, c, b)
 	mayRetry := c.answered && ctx.Err() == nil
 	if mayRetry && err != nil && mayBeOneConnection(evidence.FailureOf(err)) {
 		resend()
 	}
-	for err != nil && p.awaitReconnect(ctx, c, err) {
+	for err != nil && srv.awaitReconnect(ctx, c, err) {
 		resend()
 	}
 	if err == nil {
 		c.answered = true
-		p.endOutage()
+		srv.endOutage()
 	}
 	return sent, received, err
 }
@@ -252,20 +252,20 @@ func mayBeOneConnection(f *evidence.Failure) bool {
 	return f.Cause == evidence.TimedOut || f.Cause == evidence.Unreachable && !f.Unsent
 }
 
-// exchange is one attempt of [probe.send].
-func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received time.Time, err error) {
-	sent = p.Now()
-	made := p.node.Connections()
-	peeked, whole := p.node.Peek(ctx, b.cmds)
+// exchange is one attempt of [server.send].
+func (srv *server) exchange(ctx context.Context, c *cost, b *batch) (sent, received time.Time, err error) {
+	sent = srv.Now()
+	made := srv.node.Connections()
+	peeked, whole := srv.node.Peek(ctx, b.cmds)
 	b.peeked = peeked
-	received = p.Now()
+	received = srv.Now()
 	c.add(peeked.Commands, received.Sub(sent))
 
-	connected := p.node.Connections() != made
+	connected := srv.node.Connections() != made
 	if connected {
-		p.mu.Lock()
-		p.connectedAt = sent
-		p.mu.Unlock()
+		srv.mu.Lock()
+		srv.connectedAt = sent
+		srv.mu.Unlock()
 	}
 
 	commandFailed := false
@@ -279,47 +279,47 @@ func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received
 		return sent, received, failure(whole)
 	}
 	if !connected {
-		p.noteRTT(received.Sub(sent))
+		srv.recordRTT(received.Sub(sent))
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.repliedAt = received
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	srv.repliedAt = received
 	if commandFailed {
-		p.errors.countOwn(b.cmds)
+		srv.errors.countOwn(b.cmds)
 	}
 	return sent, received, nil
 }
 
-func (p *probe) lastReply() time.Time {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.repliedAt
+func (srv *server) lastReply() time.Time {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	return srv.repliedAt
 }
 
-// sendAll is [probe.send] for a list of commands.
-func (p *probe) sendAll(ctx context.Context, c *cost, commands [][]any) ([]*redis.Cmd, time.Duration, error) {
-	b := p.batch()
+// sendAll is [server.send] for a list of commands.
+func (srv *server) sendAll(ctx context.Context, c *cost, commands [][]any) ([]*redis.Cmd, time.Duration, error) {
+	b := srv.batch()
 	replies := make([]*redis.Cmd, len(commands))
 	for n, args := range commands {
 		replies[n] = b.ask(ctx, args...)
 	}
-	sent, received, err := p.send(ctx, c, b)
+	sent, received, err := srv.send(ctx, c, b)
 	return replies, received.Sub(sent), err
 }
 
-func (p *probe) noteRTT(took time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.rtt == 0 || took < p.rtt {
-		p.rtt = max(1, took)
+func (srv *server) recordRTT(took time.Duration) {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	if srv.rtt == 0 || took < srv.rtt {
+		srv.rtt = max(1, took)
 	}
 }
 
 // shortestRTT is the shortest round trip on an open connection, or 0 before the first.
-func (p *probe) shortestRTT() time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.rtt
+func (srv *server) shortestRTT() time.Duration {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	return srv.rtt
 }
 
 func nilReply(err error) bool { return errors.Is(err, redis.Nil) }

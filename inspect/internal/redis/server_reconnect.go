@@ -13,28 +13,28 @@ const reconnectFor, reconnectPause = 5 * time.Second, 250 * time.Millisecond
 
 // awaitReconnect reports whether a batch that has failed is to be sent again, and pauses before that. It does not wait
 // for a server that hangs or has never replied, nor for one whose restart could not be detected by its run ID.
-func (p *probe) awaitReconnect(ctx context.Context, c *cost, err error) bool {
+func (srv *server) awaitReconnect(ctx context.Context, c *cost, err error) bool {
 	if !c.awaitsReconnect || !c.answered {
 		return false
 	}
-	if evidence.FailureOf(err).Cause != evidence.Unreachable || p.known().RunID == "" {
+	if evidence.FailureOf(err).Cause != evidence.Unreachable || srv.known().RunID == "" {
 		return false
 	}
-	return p.outageLength() < reconnectFor && store.Sleep(ctx, reconnectPause) == nil
+	return srv.outageLength() < reconnectFor && store.Sleep(ctx, reconnectPause) == nil
 }
 
 // outageLength counts from its first call after a reply, so that all requests together wait only once.
-func (p *probe) outageLength() time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.outageBegan.IsZero() {
-		p.outageBegan = p.Now()
+func (srv *server) outageLength() time.Duration {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	if srv.outageBegan.IsZero() {
+		srv.outageBegan = srv.Now()
 	}
-	return p.Now().Sub(p.outageBegan)
+	return srv.Now().Sub(srv.outageBegan)
 }
 
-func (p *probe) endOutage() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.outageBegan = time.Time{}
+func (srv *server) endOutage() {
+	srv.mu.Lock()
+	defer srv.mu.Unlock()
+	srv.outageBegan = time.Time{}
 }

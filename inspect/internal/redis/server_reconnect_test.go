@@ -34,7 +34,7 @@ func TestASingleScanOutlastsAShortOutage(t *testing.T) {
 			}
 			dropped := time.Now().Add(dropsAfter)
 			time.AfterFunc(dropsAfter, func() { server.interrupt(tt.outage, tt.restarts) })
-			r := search.probe.Look(t.Context(), store.Request{Find: &search.Find, Once: true})
+			r := search.server.Look(t.Context(), store.Request{Find: &search.Find, Once: true})
 
 			if tt.failsWithin > 0 {
 				if r.Err == nil || time.Since(dropped) > tt.failsWithin {
@@ -55,9 +55,9 @@ func TestASingleScanOutlastsAShortOutage(t *testing.T) {
 func TestAFeedOutlastsAShortOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := keyspace(500_000, laptopRTT)
-		p := server.probe(t)
-		p.Look(t.Context(), store.Request{Facts: true})
-		feed := feedOf(p, "lock:*", 0.02)
+		srv := server.open(t)
+		srv.Look(t.Context(), store.Request{Facts: true})
+		feed := feedOf(srv, "lock:*", 0.02)
 		time.AfterFunc(3*time.Second, func() { server.interrupt(time.Second, false) })
 		var found []string
 		for isOver := false; !isOver; {

@@ -11,13 +11,13 @@ import (
 	"dlock/lockcore"
 )
 
-func (p *probe) Describe() store.Description {
+func (srv *server) Describe() store.Description {
 	return store.Description{
-		Name:      p.name,
-		Addr:      p.node.Addr(),
-		Timeout:   p.node.Timeout(),
-		RepliedAt: p.lastReply(),
-		Missing:   p.broken != nil || p.of.superseded.Load(),
+		Name:      srv.name,
+		Addr:      srv.node.Addr(),
+		Timeout:   srv.node.Timeout(),
+		RepliedAt: srv.lastReply(),
+		Missing:   srv.broken != nil || srv.of.superseded.Load(),
 	}
 }
 
@@ -28,30 +28,30 @@ type report struct {
 	at        time.Time      // when a feed read its keys
 	unchanged *unchangedKeys // nil without a search
 
-	unlistedReads []store.Question // see [probe.reportUnlisted]
+	unlistedReads []store.Question // see [server.reportUnlisted]
 }
 
-func (p *probe) Look(ctx context.Context, q store.Request) store.Report {
+func (srv *server) Look(ctx context.Context, q store.Request) store.Report {
 	isFirstPoll := q.Find != nil && !q.Answered && !q.Retry // a command gives up if that one fails
 	r := report{cost: cost{answered: q.Answered, awaitsReconnect: q.Once || isFirstPoll}}
-	r.Err = p.poll(ctx, q, &r)
-	return p.finish(&r)
+	r.Err = srv.poll(ctx, q, &r)
+	return srv.finish(&r)
 }
 
 // finish adds the server's facts, its rejected commands and the cost to a report.
-func (p *probe) finish(r *report) store.Report {
+func (srv *server) finish(r *report) store.Report {
 	if r.Err != nil {
-		p.of.markStale()
+		srv.of.markStale()
 	}
-	r.Facts = p.known()
-	r.Unlisted = p.refusal("SCAN")
+	r.Facts = srv.known()
+	r.Unlisted = srv.refusal("SCAN")
 	if r.Facts.Saving { // only known here, since the first request reads the facts after the keys
 		dropFrozenIdleTimes(r.Answers, r.Facts.NotSavingAt)
 	}
-	p.reportUnlisted(r)
-	r.Denied, r.Removed = p.denied()
+	srv.reportUnlisted(r)
+	r.Denied, r.Removed = srv.denied()
 	r.Facts.NoConfig = slices.Contains(r.Removed, "CONFIG")
-	r.Facts.NoMonitor = r.Facts.NoMonitor || p.node.MonitorRejected()
+	r.Facts.NoMonitor = r.Facts.NoMonitor || srv.node.MonitorRejected()
 	r.Commands = r.cost.commands
 	r.Wire = r.cost.wire
 	r.RTT = r.cost.rtt
@@ -59,78 +59,78 @@ func (p *probe) finish(r *report) store.Report {
 }
 
 // poll serves one request: it scans, reads the keys, and then reads the server's facts.
-func (p *probe) poll(ctx context.Context, q store.Request, r *report) error {
-	if p.broken != nil {
-		return failure(p.broken)
+func (srv *server) poll(ctx context.Context, q store.Request, r *report) error {
+	if srv.broken != nil {
+		return failure(srv.broken)
 	}
-	if err := p.unreached.Swap(nil); err != nil {
+	if err := srv.unreached.Swap(nil); err != nil {
 		return failure(*err)
 	}
 	if q.Retry {
-		p.resetRejections()
+		srv.resetRejections()
 	}
 
 	c := &r.cost
 	r.Answers = q.About
 	if q.Find != nil {
-		if err := p.find(ctx, q, r); err != nil {
+		if err := srv.find(ctx, q, r); err != nil {
 			return err
 		}
 	}
-	p.attachFirstReads(r.Answers, p.of.libraries.IsIsolated)
-	p.presumeAbsent(r.Answers, q, r.unchanged)
+	srv.attachFirstReads(r.Answers, srv.of.libraries.IsIsolated)
+	srv.presumeAbsent(r.Answers, q, r.unchanged)
 
 	start := *c
 	full := len(r.Answers) - q.InTurn
 	how := sampleOptions{plain: q.Plain, once: q.Once, unchanged: r.unchanged}
-	if err := p.sample(ctx, c, r.Answers[:full], how); err != nil {
+	if err := srv.sample(ctx, c, r.Answers[:full], how); err != nil {
 		return err
 	}
 	r.Spent = c.since(start, full)
 
 	start = *c
-	if err := p.sample(ctx, c, r.Answers[full:], sampleOptions{keys: q.Total, quiet: true}); err != nil {
+	if err := srv.sample(ctx, c, r.Answers[full:], sampleOptions{keys: q.Total, quiet: true}); err != nil {
 		return err
 	}
 	r.SpentInTurn = c.since(start, q.InTurn)
 
 	if c.commands == 0 {
-		if err := p.ping(ctx, c); err != nil {
+		if err := srv.ping(ctx, c); err != nil {
 			return err
 		}
 	}
-	if p.mayHaveLost(r.Answers, q.Find != nil) || p.mayHaveExpired(r.Answers) {
-		return p.readFacts(ctx, c)
+	if srv.mayHaveLost(r.Answers, q.Find != nil) || srv.mayHaveExpired(r.Answers) {
+		return srv.readFacts(ctx, c)
 	}
-	if q.Facts || p.reconnected() {
+	if q.Facts || srv.reconnected() {
 		// Last, because the first command may have to connect, and a long round trip makes the clock reading
 		// inexact.
-		return p.refreshFacts(ctx, c)
+		return srv.refreshFacts(ctx, c)
 	}
 	return nil
 }
 
 // ping is a round trip that takes almost none of the server's time. PING would need one
 // more permission, and PTTL counts as a miss, so it is used only where TIME is not known to work.
-func (p *probe) ping(ctx context.Context, c *cost) error {
-	b := p.batch()
-	if p.known().Clock.Known {
+func (srv *server) ping(ctx context.Context, c *cost) error {
+	b := srv.batch()
+	if srv.known().Clock.Known {
 		b.ask(ctx, "time")
 	} else {
-		b.ask(ctx, "pttl", lockcore.NodeKey(p.Prefix))
+		b.ask(ctx, "pttl", lockcore.NodeKey(srv.Prefix))
 	}
-	_, _, err := p.send(ctx, c, b)
+	_, _, err := srv.send(ctx, c, b)
 	return err
 }
 
 // find continues the scan if that is due, and adds the keys that it finds to those to read.
-func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
+func (srv *server) find(ctx context.Context, q store.Request, r *report) error {
 	f := q.Find
-	s := p.scanFor(f)
+	s := srv.scanFor(f)
 	var lost undelivered
 	if f.Anew {
 		s.Began = f.Last.Began // the caller does not count a pass that has ended in a failed poll
-		if err := p.resume(ctx, &r.cost, s, f); err != nil {
+		if err := srv.resume(ctx, &r.cost, s, f); err != nil {
 			return err
 		}
 		lost.names = s.undelivered.names
@@ -139,9 +139,9 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 		}
 	}
 
-	began := p.Now()
+	began := srv.Now()
 	lastDrained := s.coverage.drained
-	names, companions, err := p.discover(ctx, r, s, f, q.Retry)
+	names, companions, err := srv.discover(ctx, r, s, f, q.Retry)
 	names = union(names, lost.names)
 	r.Companions = append(companions, lost.companions...)
 	r.Progress = new(s.Progress)
@@ -159,7 +159,7 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 	}
 	r.GaveUp = s.leavesMatches
 
-	r.unchanged = p.newUnchangedKeys(s, f, began, lastDrained, r.Written)
+	r.unchanged = srv.newUnchangedKeys(s, f, began, lastDrained, r.Written)
 	found, others := f.Sort(names)
 	s.filter.attachSamples(found)
 	r.Others = others
@@ -195,7 +195,7 @@ func without(found, others []store.Question) []store.Question {
 // are not read in the pass that finds them. Unless that scan read all keys, it also leaves out names
 // that do not suggest a lock, which may have been skipped. Until the first scan is complete, a matched
 // pass shows the same of its names.
-func (p *probe) presumeAbsent(about []store.Question, q store.Request, unchanged *unchangedKeys) {
+func (srv *server) presumeAbsent(about []store.Question, q store.Request, unchanged *unchangedKeys) {
 	passed := cmp.Or(q.Passed, q.Matched)
 	if passed.IsZero() {
 		return
@@ -205,20 +205,20 @@ func (p *probe) presumeAbsent(about []store.Question, q store.Request, unchanged
 	pass := &evidence.Trip{Sent: passed, Received: passed}
 	for n := range about {
 		a := &about[n]
-		if a.Known || p.of.withoutTTL.has(a.Key) || p.of.possible.has(a.Key) || p.of.libraries.IsIsolated(a.Key) {
+		if a.Known || srv.of.withoutTTL.has(a.Key) || srv.of.possible.has(a.Key) || srv.of.libraries.IsIsolated(a.Key) {
 			continue
 		}
-		isUnscanned := q.Passed.IsZero() && !p.isMatched(a.Key, q.Match)
-		if isUnscanned || p.others.Load().mayHaveSkipped(a.Key) {
+		isUnscanned := q.Passed.IsZero() && !srv.isMatched(a.Key, q.Match)
+		if isUnscanned || srv.others.Load().mayHaveSkipped(a.Key) {
 			continue
 		}
 		// That scan may have taken a key for data whose use has made it a lock since.
-		mayBeSkipped := !q.PassedAll && !p.of.libraries.Hints(a.Key) || p.of.libraries.IsUsed(a.Key)
-		outOfScope := q.Discovered && !p.discovers(a.Key) // a trace has found it
-		if (mayOmitAny || mayBeSkipped || outOfScope) && !p.of.libraries.Expects(a.Key) {
+		mayBeSkipped := !q.PassedAll && !srv.of.libraries.Hints(a.Key) || srv.of.libraries.IsUsed(a.Key)
+		outOfScope := q.Discovered && !srv.discovers(a.Key) // a trace has found it
+		if (mayOmitAny || mayBeSkipped || outOfScope) && !srv.of.libraries.Expects(a.Key) {
 			continue
 		}
-		if _, beside := p.of.libraries.Place(a.Key); !beside {
+		if _, beside := srv.of.libraries.Place(a.Key); !beside {
 			a.Before = evidence.Sample{Presence: evidence.Absent, Asked: pass}
 			a.Known = true
 			if at := unchanged.absentUntil(a.Key, passed); at.After(passed) {

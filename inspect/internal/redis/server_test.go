@@ -33,41 +33,41 @@ func TestRefusalsOfCommandsAndOfKeys(t *testing.T) {
 }
 
 func TestRefusalsAreRememberedUntilARetry(t *testing.T) {
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
-	p.note("SOMETHING", errors.New("not a server's word"))
-	if !p.allowed("SOMETHING") {
+	srv, _, client := startServer(t, lab.Config{Kind: lab.Process}, 0)
+	srv.recordRejection("SOMETHING", errors.New("not a server's word"))
+	if !srv.allowed("SOMETHING") {
 		t.Error("a broken connection is taken for a refusal")
 	}
-	p.note("SOMETHING", client.Do(t.Context(), "no-such-command").Err())
+	srv.recordRejection("SOMETHING", client.Do(t.Context(), "no-such-command").Err())
 	for _, retry := range []bool{false, true} {
-		if r := p.Look(t.Context(), store.Request{Retry: retry}); r.Err != nil || slices.Contains(r.Denied, "SOMETHING") == retry {
+		if r := srv.Look(t.Context(), store.Request{Retry: retry}); r.Err != nil || slices.Contains(r.Denied, "SOMETHING") == retry {
 			t.Errorf("retry: %v; denied %q, %v", retry, r.Denied, r.Err)
 		}
 	}
 }
 
-func TestFit(t *testing.T) {
-	p := &probe{}
-	if p.batchSize("GETRANGE") != chunk || p.batchSize("GET") != 1 {
-		t.Errorf("%d %d at first", p.batchSize("GETRANGE"), p.batchSize("GET"))
+func TestBatchSizeFollowsTheSizeOfReplies(t *testing.T) {
+	srv := &server{}
+	if srv.batchSize("GETRANGE") != chunk || srv.batchSize("GET") != 1 {
+		t.Errorf("%d %d at first", srv.batchSize("GETRANGE"), srv.batchSize("GET"))
 	}
-	p.noteReplySizes("GET", 4<<20, 4)
-	if p.batchSize("GET") != 1 {
-		t.Errorf("%d after megabytes", p.batchSize("GET"))
+	srv.recordReplySizes("GET", 4<<20, 4)
+	if srv.batchSize("GET") != 1 {
+		t.Errorf("%d after megabytes", srv.batchSize("GET"))
 	}
 	for range 40 {
-		p.noteReplySizes("GET", 40, 1)
+		srv.recordReplySizes("GET", 40, 1)
 	}
-	if p.batchSize("GET") != 2 {
-		t.Errorf("%d after small ones, one at a time", p.batchSize("GET"))
+	if srv.batchSize("GET") != 2 {
+		t.Errorf("%d after small ones, one at a time", srv.batchSize("GET"))
 	}
 	for range 10 {
-		p.noteReplySizes("GET", 40*p.batchSize("GET"), p.batchSize("GET"))
+		srv.recordReplySizes("GET", 40*srv.batchSize("GET"), srv.batchSize("GET"))
 	}
-	if p.batchSize("GET") != maxWholeValues {
-		t.Errorf("%d after many small ones", p.batchSize("GET"))
+	if srv.batchSize("GET") != maxWholeValues {
+		t.Errorf("%d after many small ones", srv.batchSize("GET"))
 	}
-	p.noteReplySizes("GET", 0, 0)
+	srv.recordReplySizes("GET", 0, 0)
 }
 
 func TestCompanionCache(t *testing.T) {
@@ -86,7 +86,7 @@ func TestCompanionCache(t *testing.T) {
 	}
 }
 
-func TestOutdated(t *testing.T) {
+func TestAValueIsReadAgainInTime(t *testing.T) {
 	base := time.Now()
 	rapid.Check(t, func(t *rapid.T) {
 		never, idle := rapid.Bool().Draw(t, "never"), rapid.Bool().Draw(t, "idle")
@@ -150,7 +150,7 @@ func TestRereadingKeepsIdleTime(t *testing.T) {
 	}
 }
 
-func TestClampLife(t *testing.T) {
+func TestClampTTL(t *testing.T) {
 	now := time.Now()
 	for _, ms := range []int64{-5, 0, 1, 12345, 31_557_600_000_000, 1<<63 - 1} {
 		s := evidence.Sample{Presence: evidence.Present, Asked: when(now), Life: clampTTL(ms)}

@@ -14,11 +14,11 @@ import (
 // If one may be a lock and the form is small, it reads the others too. Data can have a lock's value, but it comes in
 // thousands, so a large form is read only if its format is unmistakable.
 
-// formSearchEvery is the least time between two searches of a Watch that sample all forms.
-const formSearchEvery = 5 * time.Second
+// spotCheckEvery is the least time between two searches of a Watch that sample all forms.
+const spotCheckEvery = 5 * time.Second
 
-// formState is what a scan keeps for its searches.
-type formState struct {
+// spotCheckState is what a scan keeps for its searches.
+type spotCheckState struct {
 	isEnabled bool
 	// completesAll says that the pass is of all keys, and the search adds the rows that it lacks.
 	completesAll bool
@@ -27,20 +27,20 @@ type formState struct {
 	followed     map[uint64]*followedForm
 	keys         sampledKeys
 	access       keyAccess
-	counts       formCounts // of the last search
+	counts       spotCheckCounts // of the last search
 	// withoutLockHashes has the forms that a [hashSearch] need not try again.
 	withoutLockHashes map[uint64]bool
 }
 
-// formCounts are about the keys that have no row.
-type formCounts struct {
+// spotCheckCounts are about the keys that have no row.
+type spotCheckCounts struct {
 	read         int    // keys outside the scope that were read
 	possible     int    // see MorePossible in [store.Progress]
 	capped       int    // likewise
 	largestGroup string // of the forms that are only counted
 }
 
-func (f *formState) begin(now time.Time) {
+func (f *spotCheckState) begin(now time.Time) {
 	f.counter = nil
 	if f.followed == nil {
 		f.followed = make(map[uint64]*followedForm)
@@ -50,38 +50,38 @@ func (f *formState) begin(now time.Time) {
 	}
 }
 
-// awaitsFormSearch reports whether a pass has ended whose names are still to be searched.
-func (s *scanState) awaitsFormSearch() bool { return s.forms.counter != nil && !s.running }
+// awaitsSpotCheck reports whether a pass has ended whose names are still to be searched.
+func (s *scanState) awaitsSpotCheck() bool { return s.forms.counter != nil && !s.running }
 
-// postponesFormSearch reports whether a person waits for the rows of the pass that has just ended.
-func (p *probe) postponesFormSearch(s *scanState) bool {
-	mayHaveRows := s.Names > 0 || p.of.servers() > 1
-	return p.ForReader && s.isRepeated && s.Passes == 1 && mayHaveRows
+// postponesSpotCheck reports whether a person waits for the rows of the pass that has just ended.
+func (srv *server) postponesSpotCheck(s *scanState) bool {
+	mayHaveRows := s.Names > 0 || srv.of.serverCount() > 1
+	return srv.ForReader && s.isRepeated && s.Passes == 1 && mayHaveRows
 }
 
-// formSearch is one search.
-type formSearch struct {
-	*probe
+// spotCheck is one search.
+type spotCheck struct {
+	*server
 	scan     *scanState
 	forms    []*form
-	jobNames map[string]bool // nil until [formSearch.isJobName] needs them
+	jobNames map[string]bool // nil until [spotCheck.isJobName] needs them
 	// cappedHashes counts the unread keys of the forms in which a [hashSearch] has found locks.
 	cappedHashes int
 }
 
-// searchForms returns the locks and possible locks that the last pass has not listed, with an error those
+// runSpotCheck returns the locks and possible locks that the last pass has not listed, with an error those
 // found until then.
-func (p *probe) searchForms(ctx context.Context, c *cost, s *scanState) ([]string, error) {
+func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]string, error) {
 	state := &s.forms
-	search := &formSearch{probe: p, scan: s, forms: state.counter.sorted()}
+	search := &spotCheck{server: srv, scan: s, forms: state.counter.sorted()}
 	byID := state.counter.forms
 	numbered := state.counter.numbered()
 	state.counter = nil // a failed search must not hold up the next pass
-	samplesAll := !p.Now().Before(state.nextDue)
+	samplesAll := !srv.Now().Before(state.nextDue)
 	if samplesAll {
-		state.nextDue = p.Now().Add(formSearchEvery)
+		state.nextDue = srv.Now().Add(spotCheckEvery)
 	}
-	p.of.possible.dropMissing(p, s.filter.locks) // makes room for the holds that have replaced them
+	srv.of.possible.dropMissing(srv, s.filter.locks) // makes room for the holds that have replaced them
 	state.keys.keepOnly(search.forms, s.filter.locks)
 
 	if err := search.read(ctx, c, search.samples(samplesAll)); err != nil {
@@ -110,12 +110,12 @@ func (p *probe) searchForms(ctx context.Context, c *cost, s *scanState) ([]strin
 	}
 	state.counts = search.count(opened, counted)
 	s.Names += len(found)
-	s.publishCounts(p.keyCount())
+	s.publishCounts(srv.keyCount())
 	return found, err
 }
 
 // samples returns the new keys of the followed forms. ofAll adds enough to know a few of each other form.
-func (s *formSearch) samples(ofAll bool) []string {
+func (s *spotCheck) samples(ofAll bool) []string {
 	var names, followed []string
 	for _, f := range s.forms {
 		if s.scan.forms.followed[f.id].isSearchedEachPass() && f.isSmall() {
@@ -135,7 +135,7 @@ func (s *formSearch) samples(ofAll bool) []string {
 
 // unread returns the names that only this search would read, and has not. If the server has left out some names,
 // the sizes of their forms are unknown.
-func (s *formSearch) unread(names []string) (unread []string) {
+func (s *spotCheck) unread(names []string) (unread []string) {
 	if s.scan.survey.narrowed {
 		return nil
 	}
@@ -147,13 +147,13 @@ func (s *formSearch) unread(names []string) (unread []string) {
 	return unread
 }
 
-func (s *formSearch) isLeftToSearch(name string) bool {
+func (s *spotCheck) isLeftToSearch(name string) bool {
 	isKnown := s.scan.forms.keys.has(name) || s.isListed(name) || s.scan.filter.data.Has(name)
 	return !isKnown && (s.scan.forms.completesAll || !s.isInScope(s.scan, name))
 }
 
 // choose returns the forms that are read in full, the small ones first, and those that are only counted.
-func (s *formSearch) choose() (opened, counted []*form) {
+func (s *spotCheck) choose() (opened, counted []*form) {
 	var large []*form
 	for _, f := range s.forms {
 		switch {
@@ -171,21 +171,21 @@ func (s *formSearch) choose() (opened, counted []*form) {
 	return append(opened, large...), counted
 }
 
-func (s *formSearch) isListed(name string) bool {
+func (s *spotCheck) isListed(name string) bool {
 	return s.scan.filter.locks.Has(name) || s.of.libraries.IsIsolated(name)
 }
 
-func (s *formSearch) isLock(name string) bool {
+func (s *spotCheck) isLock(name string) bool {
 	return s.isUnmistakable(name) || s.isSingleRedisPyLock(name)
 }
 
-func (s *formSearch) isUnmistakable(name string) bool {
+func (s *spotCheck) isUnmistakable(name string) bool {
 	return s.scan.forms.keys.get(name).class == sampledLock
 }
 
 // isSingleRedisPyLock reports redis-py's token under a job's name, such as ledger-close. Data with such a value, a reset
 // token or a job's handle, has an ID in its name. That may be an address, or a word after a colon, as in pwreset:alice.
-func (s *formSearch) isSingleRedisPyLock(name string) bool {
+func (s *spotCheck) isSingleRedisPyLock(name string) bool {
 	key := s.scan.forms.keys.get(name)
 	if key.class != sampledPossible || key.sample.Reading.Recognised().Library != "redis-py" {
 		return false
@@ -196,7 +196,7 @@ func (s *formSearch) isSingleRedisPyLock(name string) bool {
 }
 
 // deservesRow is for a key that has none yet. Possible locks are only for a reader.
-func (s *formSearch) deservesRow(name string) bool {
+func (s *spotCheck) deservesRow(name string) bool {
 	listsPossible := s.ForReader || s.scan.forms.completesAll
 	switch s.scan.forms.keys.get(name).class {
 	case sampledLock:
@@ -209,8 +209,8 @@ func (s *formSearch) deservesRow(name string) bool {
 	return false
 }
 
-// isJobName reports whether [probe.findIsolated] would consider a name.
-func (s *formSearch) isJobName(name string) bool {
+// isJobName reports whether [server.findIsolated] would consider a name.
+func (s *spotCheck) isJobName(name string) bool {
 	if !keyname.HasOnlyWords(name) || s.scan.survey.narrowed {
 		return false
 	}
@@ -231,7 +231,7 @@ func (s *formSearch) isJobName(name string) bool {
 
 // list returns the locks, and as many possible locks as there is room for. The oldest come first, since one may
 // be stuck. The others wait for a later search.
-func (s *formSearch) list(opened []*form) (found []string) {
+func (s *spotCheck) list(opened []*form) (found []string) {
 	type row struct {
 		sampledKey
 		name  string
@@ -256,7 +256,7 @@ func (s *formSearch) list(opened []*form) (found []string) {
 		needsRoom := !s.isLock(r.name) && !s.of.possible.has(r.name) // another node may have chosen it
 		if needsRoom {
 			hasRoom := possibleRows[r.form] < maxPossibleOfFamily
-			if !hasRoom || !s.of.possible.admitSampled(s.probe, r.name, r.class) {
+			if !hasRoom || !s.of.possible.admitSampled(s.server, r.name, r.class) {
 				continue
 			}
 			possibleRows[r.form]++
@@ -268,7 +268,7 @@ func (s *formSearch) list(opened []*form) (found []string) {
 }
 
 // addToPass treats a key as if the pass had found it, so that later passes keep it.
-func (s *formSearch) addToPass(name string, key sampledKey) {
+func (s *spotCheck) addToPass(name string, key sampledKey) {
 	filter := &s.scan.filter
 	filter.locks.Add(name)
 	filter.samples[name] = *key.sample
@@ -291,9 +291,9 @@ func (d *deployment) isAddedToAll(key string) bool {
 	return isAdded
 }
 
-func (s *formSearch) count(opened, counted []*form) formCounts {
+func (s *spotCheck) count(opened, counted []*form) spotCheckCounts {
 	keys := &s.scan.forms.keys
-	counts := formCounts{read: keys.countReadOutside(), capped: s.cappedHashes}
+	counts := spotCheckCounts{read: keys.countReadOutside(), capped: s.cappedHashes}
 	isUncounted := func(name string) bool { return s.deservesRow(name) && !s.scan.filter.surplus.Has(name) }
 	for _, f := range opened {
 		counts.possible += countNames(f, isUncounted)

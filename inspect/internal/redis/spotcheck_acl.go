@@ -64,7 +64,7 @@ func (a *keyAccess) untried(names []string, most int) []string {
 }
 
 // skipForbidden marks the keys that the ACL denies, or may deny.
-func (s *formSearch) skipForbidden(ctx context.Context, c *cost, names []string) error {
+func (s *spotCheck) skipForbidden(ctx context.Context, c *cost, names []string) error {
 	access := &s.scan.forms.access
 	if len(access.prefixes) == 0 {
 		access.prefixes = make(map[string]bool)
@@ -89,7 +89,7 @@ func (s *formSearch) skipForbidden(ctx context.Context, c *cost, names []string)
 }
 
 // checkAccess tries a few keys, and at first each optional command, before hundreds are sent in one round trip.
-func (s *formSearch) checkAccess(ctx context.Context, c *cost, names []string) error {
+func (s *spotCheck) checkAccess(ctx context.Context, c *cost, names []string) error {
 	access := &s.scan.forms.access
 	b := s.batch()
 	ttls := make(map[string]*redis.Cmd)
@@ -109,7 +109,7 @@ func (s *formSearch) checkAccess(ctx context.Context, c *cost, names []string) e
 	}
 
 	for command, reply := range optional {
-		s.noteReply(command, reply)
+		s.recordRejectionIn(command, reply)
 	}
 	for name, reply := range ttls {
 		prefix := firstSegment(name)
@@ -122,7 +122,7 @@ func (s *formSearch) checkAccess(ctx context.Context, c *cost, names []string) e
 	return nil
 }
 
-func (s *formSearch) tryDryRun(ctx context.Context, c *cost, name string) error {
+func (s *spotCheck) tryDryRun(ctx context.Context, c *cost, name string) error {
 	replies, _, err := s.sendAll(ctx, c, [][]any{{"acl", "whoami"}})
 	if err != nil {
 		return err
@@ -138,7 +138,7 @@ func (s *formSearch) tryDryRun(ctx context.Context, c *cost, name string) error 
 	return err
 }
 
-func (s *formSearch) skipByDryRun(ctx context.Context, c *cost, names []string) error {
+func (s *spotCheck) skipByDryRun(ctx context.Context, c *cost, names []string) error {
 	commands := make([][]any, len(names))
 	for n, name := range names {
 		commands[n] = []any{"acl", "dryrun", s.scan.forms.access.dryRunUser, "pttl", name}
@@ -158,7 +158,7 @@ func (s *formSearch) skipByDryRun(ctx context.Context, c *cost, names []string) 
 	return nil
 }
 
-func (s *formSearch) skipByPrefix(ctx context.Context, c *cost, names []string) error {
+func (s *spotCheck) skipByPrefix(ctx context.Context, c *cost, names []string) error {
 	access := &s.scan.forms.access
 	for range maxAccessRounds {
 		if err := s.checkAccess(ctx, c, access.untried(names, maxDeniedChecks-access.denied)); err != nil {
@@ -173,7 +173,7 @@ func (s *formSearch) skipByPrefix(ctx context.Context, c *cost, names []string) 
 	return nil
 }
 
-func (s *formSearch) skipDenied(name string) {
+func (s *spotCheck) skipDenied(name string) {
 	s.scan.forms.access.denied++
 	s.scan.forms.access.deniedGroups[dialect.GroupOf(name)] = true
 	s.skip(name)

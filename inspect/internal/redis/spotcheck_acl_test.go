@@ -10,7 +10,7 @@ func TestAFailedACLQueryIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	search := formSearch{probe: new(probe), scan: new(scanState)}
+	search := spotCheck{server: new(server), scan: new(scanState)}
 	search.Now = time.Now
 	access := &search.scan.forms.access
 	*access = keyAccess{prefixes: map[string]bool{"billing": true}, denied: 1}

@@ -20,7 +20,7 @@ const (
 )
 
 // isOnlyCounted is for a key that otherwise deserves a row.
-func (s *formSearch) isOnlyCounted(f *form, name string, usualTTL time.Duration) bool {
+func (s *spotCheck) isOnlyCounted(f *form, name string, usualTTL time.Duration) bool {
 	key := s.scan.forms.keys.get(name)
 	if key.class != sampledPossible || key.sample.Never || s.of.libraries.Discovers(name) {
 		return false
@@ -33,7 +33,7 @@ func (s *formSearch) isOnlyCounted(f *form, name string, usualTTL time.Duration)
 }
 
 // suggestsHolder reports whether more than a random value makes a possible lock of a key.
-func (s *formSearch) suggestsHolder(name string, sample *evidence.Sample) bool {
+func (s *spotCheck) suggestsHolder(name string, sample *evidence.Sample) bool {
 	isNamedLikeWork := s.of.libraries.Hints(name) || dialect.MentionsLock(name)
 	hasLibraryFormat := sample.Reading.Recognised().Confidence == dialect.Likely
 	return isNamedLikeWork || hasLibraryFormat || dialect.NamesWorker(sample.Reading.Entry().Value)

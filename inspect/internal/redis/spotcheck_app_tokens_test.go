@@ -58,7 +58,7 @@ func TestAKeyAmongExpiringSiblingsGetsNoRow(t *testing.T) {
 		"a lock word":          {"download:7:lock", random, false, expiring, true},
 		"a library's format":   {"download:7", redisPy, false, expiring, true},
 	} {
-		search := formSearch{probe: &probe{of: new(deployment)}, scan: new(scanState)}
+		search := spotCheck{server: &server{of: new(deployment)}, scan: new(scanState)}
 		search.ForReader = true
 		search.scan.filter.begin(time.Now())
 		f := &form{id: 1, names: []string{c.key}, count: 1}

@@ -8,7 +8,7 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// Most holds are shorter than formSearchEvery, so a Watch searches a small form with possible locks after each pass.
+// Most holds are shorter than spotCheckEvery, so a Watch searches a small form with possible locks after each pass.
 // They stay possible locks: a job's handle that a client polls and then deletes is used just like an awaited lock.
 
 const (
@@ -27,7 +27,7 @@ type followedForm struct {
 }
 
 // follow must run before the opened forms' keys get rows, and so lose their samples.
-func (s *formSearch) follow(opened []*form, all map[uint64]*form) {
+func (s *spotCheck) follow(opened []*form, all map[uint64]*form) {
 	state := &s.scan.forms
 	now := s.Now()
 	maps.DeleteFunc(state.followed, func(id uint64, f *followedForm) bool {
@@ -43,7 +43,7 @@ func (s *formSearch) follow(opened []*form, all map[uint64]*form) {
 	}
 }
 
-func (s *formSearch) followKeys(f *form, now time.Time) {
+func (s *spotCheck) followKeys(f *form, now time.Time) {
 	state := &s.scan.forms
 	followed := state.followed[f.id]
 	if followed == nil {
@@ -63,7 +63,7 @@ func (s *formSearch) followKeys(f *form, now time.Time) {
 }
 
 // needsFollowing is false for a lock, whose group the passes themselves follow.
-func (s *formSearch) needsFollowing(name string) bool { return s.deservesRow(name) && !s.isLock(name) }
+func (s *spotCheck) needsFollowing(name string) bool { return s.deservesRow(name) && !s.isLock(name) }
 
 // countEnded takes the form as the last pass has found it, or nil.
 func (f *followedForm) countEnded(found *form, now time.Time) {
@@ -88,7 +88,7 @@ func (f *followedForm) mostlyExpires() bool {
 // isSearchedEachPass is false for nil, and for tokens, of which a Watch must not read each.
 func (f *followedForm) isSearchedEachPass() bool { return f != nil && !f.mostlyExpires() }
 
-func (f *formState) searchesEachPass() bool {
+func (f *spotCheckState) searchesEachPass() bool {
 	for _, followed := range f.followed {
 		if followed.isSearchedEachPass() {
 			return true

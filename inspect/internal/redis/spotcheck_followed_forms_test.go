@@ -29,7 +29,7 @@ func TestKeysThatMostlyExpireAreNotSearchedInEachPass(t *testing.T) {
 			followed.present[strconv.Itoa(n)] = evidence.Expiry{At: now.Add(ttl)}
 		}
 		followed.countEnded(nil, now)
-		state := formState{isEnabled: true, nextDue: now.Add(time.Second)}
+		state := spotCheckState{isEnabled: true, nextDue: now.Add(time.Second)}
 		state.followed = map[uint64]*followedForm{1: followed}
 		state.begin(now)
 		isSearched := state.counter != nil

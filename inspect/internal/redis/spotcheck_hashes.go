@@ -26,14 +26,14 @@ const (
 
 // hashSearch is that step.
 type hashSearch struct {
-	*formSearch
+	*spotCheck
 	found []string
 	gone  map[string]bool // the keys that have ended since the pass, as locks do
 }
 
 // findLockHashes tries a few keys of each form, and the others if one is a lock.
-func (s *formSearch) findLockHashes(ctx context.Context, c *cost, numbered []*form) ([]string, error) {
-	search := hashSearch{formSearch: s, gone: make(map[string]bool)}
+func (s *spotCheck) findLockHashes(ctx context.Context, c *cost, numbered []*form) ([]string, error) {
+	search := hashSearch{spotCheck: s, gone: make(map[string]bool)}
 	forms := search.untriedForms(numbered)
 	var samples, others []string
 	for _, f := range forms {
@@ -133,8 +133,8 @@ func (s *hashSearch) tinyHashes(ctx context.Context, c *cost, names []string) (t
 	}
 
 	for n, name := range names {
-		s.noteReply("TYPE", types[n])
-		s.noteReply("MEMORY", sizes[n])
+		s.recordRejectionIn("TYPE", types[n])
+		s.recordRejectionIn("MEMORY", sizes[n])
 		kind, _ := types[n].Text()
 		bytes, err := sizes[n].Int()
 		switch {

@@ -17,7 +17,7 @@ const (
 )
 
 // read adds keys to the scan's [sampledKeys].
-func (s *formSearch) read(ctx context.Context, c *cost, names []string) error {
+func (s *spotCheck) read(ctx context.Context, c *cost, names []string) error {
 	state := &s.scan.forms
 	names = names[:min(len(names), maxFormReads, state.keys.room())]
 	if len(names) == 0 {
@@ -43,7 +43,7 @@ func (s *formSearch) read(ctx context.Context, c *cost, names []string) error {
 }
 
 // skipLarge uses MEMORY USAGE, which does not reset the idle time.
-func (s *formSearch) skipLarge(ctx context.Context, c *cost, names []string) error {
+func (s *spotCheck) skipLarge(ctx context.Context, c *cost, names []string) error {
 	if !s.allowed("MEMORY") {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (s *formSearch) skipLarge(ctx context.Context, c *cost, names []string) err
 		return err
 	}
 	for n, name := range names {
-		s.noteReply("MEMORY", sizes[n])
+		s.recordRejectionIn("MEMORY", sizes[n])
 		bytes, err := sizes[n].Int64()
 		if deniesKey(err) {
 			s.skipDenied(name)
@@ -67,7 +67,7 @@ func (s *formSearch) skipLarge(ctx context.Context, c *cost, names []string) err
 	return nil
 }
 
-func (s *formSearch) readValues(ctx context.Context, c *cost, names []string) error {
+func (s *spotCheck) readValues(ctx context.Context, c *cost, names []string) error {
 	var about []store.Question
 	for _, name := range names {
 		if !s.scan.forms.keys.has(name) {
@@ -87,13 +87,13 @@ func (s *formSearch) readValues(ctx context.Context, c *cost, names []string) er
 	return nil
 }
 
-func (s *formSearch) skip(name string) {
+func (s *spotCheck) skip(name string) {
 	s.scan.forms.keys.put(name, sampledKey{class: notSampled})
 }
 
-// noteReply is [probe.note] for a reply that may have no error.
-func (p *probe) noteReply(command string, reply *redis.Cmd) {
+// recordRejectionIn is [server.note] for a reply that may have no error.
+func (srv *server) recordRejectionIn(command string, reply *redis.Cmd) {
 	if err := reply.Err(); err != nil && !nilReply(err) {
-		p.note(command, err)
+		srv.recordRejection(command, err)
 	}
 }

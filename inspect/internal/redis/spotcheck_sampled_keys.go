@@ -38,19 +38,19 @@ const (
 )
 
 // maySample reports whether a name suggests a lock, or at least no secret or data.
-func (p *probe) maySample(name string) bool {
-	libraries := &p.of.libraries
+func (srv *server) maySample(name string) bool {
+	libraries := &srv.of.libraries
 	_, isCompanion := libraries.Place(name)
 	return !isCompanion && (libraries.Suggests(name) || libraries.MayNameJob(name))
 }
 
 // keepSample takes a read of a key that has no row.
-func (p *probe) keepSample(s *scanState, name string, sample evidence.Sample) {
-	if !s.forms.isEnabled || sample.Presence != evidence.Present || !p.maySample(name) {
+func (srv *server) keepSample(s *scanState, name string, sample evidence.Sample) {
+	if !s.forms.isEnabled || sample.Presence != evidence.Present || !srv.maySample(name) {
 		return
 	}
 	keys := &s.forms.keys
-	key := sampledKey{class: p.classifySample(name, &sample), isOutside: !s.filter.data.Has(name)}
+	key := sampledKey{class: srv.classifySample(name, &sample), isOutside: !s.filter.data.Has(name)}
 	isString := sample.Content() == evidence.Legible && sample.Reading.Type() == "string"
 	isShortString := isString && !dialect.IsRecord(sample.Reading.Entry().Value)
 	if key.class != sampledData || isShortString {
@@ -60,17 +60,17 @@ func (p *probe) keepSample(s *scanState, name string, sample evidence.Sample) {
 		keys.put(name, key)
 	}
 	hasResetIdleTime := sample.IdleAsked && !sample.OwnRead().KeptIdleTime()
-	if isShortString && hasResetIdleTime && p.hasAgeToSave(name, key) {
+	if isShortString && hasResetIdleTime && srv.hasAgeToSave(name, key) {
 		keys.unsaved = append(keys.unsaved, store.Question{Key: name, Sample: sample})
 	}
 }
 
 // classifySample returns the class that a key would have as a row of the search.
-func (p *probe) classifySample(name string, sample *evidence.Sample) sampledClass {
+func (srv *server) classifySample(name string, sample *evidence.Sample) sampledClass {
 	if sample.Content() != evidence.Legible || sample.Free() {
 		return sampledData
 	}
-	libraries := p.of.libraries
+	libraries := srv.of.libraries
 	libraries.Sampled = func(string) bool { return true }
 	is := sample.Identify(&libraries, name, 0)
 	switch {
@@ -93,17 +93,17 @@ func isCachedRecord(name string, sample *evidence.Sample) bool {
 
 // hasAgeToSave reports whether a string may be a lock's. On independent nodes, one copy of a value that repeats
 // says nothing about the present hold.
-func (p *probe) hasAgeToSave(name string, key sampledKey) bool {
+func (srv *server) hasAgeToSave(name string, key sampledKey) bool {
 	if key.sample.StoresRandomToken(name) {
 		return true
 	}
 	mayBeLock := key.class == sampledPossible || dialect.NamesWorker(key.sample.Reading.Entry().Value)
-	return (mayBeLock || p.marksJob(name, *key.sample)) && p.of.topology != evidence.Redlock
+	return (mayBeLock || srv.marksJob(name, *key.sample)) && srv.of.topology != evidence.Redlock
 }
 
 // marksJob reports a key such as job:nightly with the value true, which lacks only a glob and a TTL to be a lock.
-func (p *probe) marksJob(name string, sample evidence.Sample) bool {
-	libraries := p.of.libraries
+func (srv *server) marksJob(name string, sample evidence.Sample) bool {
+	libraries := srv.of.libraries
 	libraries.Named = []string{dialect.PrefixGlob(name)}
 	sample.Never = false
 	sample.Life = time.Minute
@@ -112,12 +112,12 @@ func (p *probe) marksJob(name string, sample evidence.Sample) bool {
 }
 
 // reportUnlisted waits for the end of a request, when the server's facts show whether idle times are valid.
-func (p *probe) reportUnlisted(r *report) {
-	if p.Unlisted == nil || r.Err != nil || r.Facts.Saving {
+func (srv *server) reportUnlisted(r *report) {
+	if srv.Unlisted == nil || r.Err != nil || r.Facts.Saving {
 		return
 	}
 	for _, read := range r.unlistedReads {
-		p.Unlisted(read.Key, read.Sample)
+		srv.Unlisted(read.Key, read.Sample)
 	}
 }
 

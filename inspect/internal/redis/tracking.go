@@ -69,14 +69,14 @@ type tracker struct {
 }
 
 // startTracker listens until ctx ends. It does not wait.
-func (p *probe) startTracker(ctx context.Context, match, prefixes, patterns []string, budget float64) *tracker {
+func (srv *server) startTracker(ctx context.Context, match, prefixes, patterns []string, budget float64) *tracker {
 	ctx, cancel := context.WithCancel(ctx)
 	full := credit{rate: budget / nameCost.Seconds()}
 	t := &tracker{
 		match:    match,
 		prefixes: prefixes,
 		patterns: patterns,
-		now:      p.Now,
+		now:      srv.Now,
 		settled:  make(chan struct{}),
 		close:    cancel,
 		tracked:  full,
@@ -84,13 +84,13 @@ func (p *probe) startTracker(ctx context.Context, match, prefixes, patterns []st
 	}
 
 	terms := func() (time.Duration, []string) {
-		lease := leaseFor(p.known())
+		lease := leaseFor(srv.known())
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		return lease, t.wanted(patterns, t.now())
 	}
 	go func() {
-		t.stop(t.receive(ctx, p.node, node.Interest{Prefixes: prefixes, Patterns: patterns, Terms: terms}))
+		t.stop(t.receive(ctx, srv.node, node.Interest{Prefixes: prefixes, Patterns: patterns, Terms: terms}))
 	}()
 	return t
 }

@@ -103,20 +103,20 @@ func (n *notices) take(channel, message string, matches func(key string) bool, n
 
 // listener gives a Watch the notifications of a server's current tracker.
 type listener struct {
-	probe *probe
-	wake  chan<- struct{}
+	server *server
+	wake   chan<- struct{}
 }
 
 // Listen never enables notifications. It returns nil if the server sends none.
-func (p *probe) Listen(_ context.Context, wake chan<- struct{}) store.Notices {
-	if l := (listener{p, wake}); l.Count().Known {
+func (srv *server) Listen(_ context.Context, wake chan<- struct{}) store.Notices {
+	if l := (listener{srv, wake}); l.Count().Known {
 		return l
 	}
 	return nil
 }
 
 func (l listener) with(use func(*tracker)) {
-	if t := l.probe.hints.tracker.Load(); t != nil {
+	if t := l.server.tracking.tracker.Load(); t != nil {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		use(t)
@@ -149,7 +149,7 @@ func (l listener) Pick(most int, into map[string]struct{}) (more bool) {
 }
 
 func (l listener) Count() (count evidence.Maybe[int]) {
-	configured := l.probe.known().Notifies
+	configured := l.server.known().Notifies
 	l.with(func(t *tracker) {
 		sendsNotices := configured || t.count > 0
 		if t.subscribed && t.why == "" && sendsNotices {

@@ -31,7 +31,7 @@ const (
 
 // hints decides when a server's writes are tracked. Tracked names only say which keys to
 // read before the scan reaches them. The scan remains the authority.
-type hints struct {
+type trackingPolicy struct {
 	tracker atomic.Pointer[tracker] // the latest, which may have ended; nil for none
 
 	mu    sync.Mutex
@@ -41,15 +41,15 @@ type hints struct {
 }
 
 // Suspend closes the tracking connection. A later poll opens a new one.
-func (p *probe) Suspend() {
-	if t := p.hints.tracker.Load(); t != nil {
+func (srv *server) Suspend() {
+	if t := srv.tracking.tracker.Load(); t != nil {
 		t.stop(trackingSuspended)
 	}
 }
 
 // slow reports whether a pass takes longer than one poll. A faster scan needs no tracking.
-func (p *probe) slow(s *scanState, f *store.Find) bool {
-	expected := expectedPassInterval(p.keyCount(), f.Budget)
+func (srv *server) slow(s *scanState, f *store.Find) bool {
+	expected := expectedPassInterval(srv.keyCount(), f.Budget)
 	// The time of a single page is mostly that of this machine and the network.
 	measuredSlow := s.pages > 1 && s.Every > f.Interval
 	isSlow := s.running || expected > f.Interval || measuredSlow
@@ -63,23 +63,23 @@ func expectedPassInterval(keys int64, budget float64) time.Duration {
 
 // track starts or stops tracking as needed, notes the result in the scan's progress, and
 // returns the names that were written since the last poll.
-func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bool) []string {
+func (srv *server) track(ctx context.Context, s *scanState, f *store.Find, retry bool) []string {
 	match := slices.Concat(f.Match, f.Followed)
 	prefixes, all := trackedPrefixes(match)
-	patterns := noticePatterns(p.known().NotifyFlags, p.node.DB(), prefixes, all)
-	if searches := f.Discover || !all; searches && p.mayTrackAll() {
+	patterns := noticePatterns(srv.known().NotifyFlags, srv.node.DB(), prefixes, all)
+	if searches := f.Discover || !all; searches && srv.mayTrackAll() {
 		prefixes = []string{""}
 	} else if f.Discover {
 		all = false // a new group is found only by the scan
 	}
 
-	why := whyNotListen(p.known())
-	if last := p.hints.tracker.Load(); why != "" {
+	why := whyNotListen(srv.known())
+	if last := srv.tracking.tracker.Load(); why != "" {
 		prefixes = nil
 		patterns = nil
 	} else if len(prefixes) == 0 {
 		why = trackingNoPrefix
-	} else if !p.slow(s, f) && (last == nil || len(last.prefixes) == 0) {
+	} else if !srv.slow(s, f) && (last == nil || len(last.prefixes) == 0) {
 		prefixes = nil
 	}
 
@@ -88,15 +88,15 @@ func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bo
 	s.coverage = coverage{}
 
 	var names []string
-	if last := p.hints.tracker.Load(); last != nil { // before a new group replaces it
+	if last := srv.tracking.tracker.Load(); last != nil { // before a new group replaces it
 		names = last.drain(2*f.Interval + drainGrace)
 	}
-	t := p.tracker(ctx, f, match, prefixes, patterns, retry)
+	t := srv.tracker(ctx, f, match, prefixes, patterns, retry)
 	if t == nil {
 		return names
 	}
 
-	drained := p.Now()
+	drained := srv.Now()
 	names = append(names, t.drain(2*f.Interval+drainGrace)...)
 	s.coverage = t.coverage(drained)
 	switch since, why := t.tracking(); {
@@ -114,8 +114,8 @@ func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bo
 
 // mayTrackAll reports whether a search may have the server report all writes. That finds a short hold of a
 // new group, which a slow scan would miss. Where it exceeds the budget, only known prefixes are tracked.
-func (p *probe) mayTrackAll() bool {
-	h := &p.hints
+func (srv *server) mayTrackAll() bool {
+	h := &srv.tracking
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if t := h.tracker.Load(); t != nil && slices.Equal(t.prefixes, []string{""}) {
@@ -123,36 +123,36 @@ func (p *probe) mayTrackAll() bool {
 			h.narrowUntil = ended.Add(maxTrackingPause)
 		}
 	}
-	return !p.Now().Before(h.narrowUntil)
+	return !srv.Now().Before(h.narrowUntil)
 }
 
 // tracker returns the tracker for these prefixes and patterns, nil if there are none.
-func (p *probe) tracker(ctx context.Context, f *store.Find, match, prefixes, patterns []string, retry bool) *tracker {
-	h := &p.hints
+func (srv *server) tracker(ctx context.Context, f *store.Find, match, prefixes, patterns []string, retry bool) *tracker {
+	h := &srv.tracking
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.tracker.Load()
 	if t != nil && t.listensFor(match, prefixes, patterns) {
 		ended, lasted, why := t.end()
 		// A demoted primary rejects WAIT, which says nothing about its successor.
-		isNewServer := why != "" && p.failedOverSince(ended)
+		isNewServer := why != "" && srv.failedOverSince(ended)
 		if lasted >= trackingStable || isNewServer {
 			h.pause = trackingPause
 		}
 		rejected := why == trackingRefused || why == trackingNoWait
-		staysOff := func() bool { return rejected || p.Now().Sub(ended) < h.pause }
+		staysOff := func() bool { return rejected || srv.Now().Sub(ended) < h.pause }
 		if why == "" || !retry && !isNewServer && staysOff() {
 			return t
 		}
 	}
 
-	p.Suspend()
+	srv.Suspend()
 	if len(prefixes)+len(patterns) == 0 {
 		h.tracker.Store(nil)
 		return nil
 	}
 	h.pause = min(max(trackingPause, 2*h.pause), maxTrackingPause)
-	t = p.startTracker(ctx, match, prefixes, patterns, f.Budget)
+	t = srv.startTracker(ctx, match, prefixes, patterns, f.Budget)
 	h.tracker.Store(t)
 	select {
 	case <-t.settled:
@@ -194,31 +194,31 @@ func leaseFor(f evidence.Facts) time.Duration {
 
 // readsWhenWritten reports whether a key is read as soon as tracking reports it. Other names wait for the
 // scan, which limits its reads of data.
-func (p *probe) readsWhenWritten(f *store.Find, name string) bool {
+func (srv *server) readsWhenWritten(f *store.Find, name string) bool {
 	matches := dialect.MatchesAny(f.Match, name)
-	l := &p.of.libraries
+	l := &srv.of.libraries
 	if matches && l.Expects(name) {
 		return true
 	}
 	return (matches || f.Discover) && l.Announces(name)
 }
 
-// hinted splits written names into locks to read and companions. A name may be that of a deleted key,
+// splitWritten splits written names into locks to read and companions. A name may be that of a deleted key,
 // or of a key in another database.
-func (p *probe) hinted(
+func (srv *server) splitWritten(
 	ctx context.Context, c *cost, f *store.Find, names []string,
 ) (locks []string, companions []evidence.Sighting, err error) {
 	var sightings []evidence.Sighting
 	for _, name := range names {
-		if !p.readsWhenWritten(f, name) {
+		if !srv.readsWhenWritten(f, name) {
 			continue
 		}
-		if one, ok := evidence.Sight(p.of.libraries, name); ok {
+		if one, ok := evidence.Sight(srv.of.libraries, name); ok {
 			sightings = append(sightings, one)
 		} else {
 			locks = append(locks, name)
 		}
 	}
-	more, companions, err := p.checkCompanions(ctx, c, sightings)
+	more, companions, err := srv.checkCompanions(ctx, c, sightings)
 	return append(locks, more...), companions, err
 }
