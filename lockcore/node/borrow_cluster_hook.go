@@ -11,21 +11,22 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// exit is a hook on a program's cluster client, whose hooks cannot be copied as those of a
-// plain client can. Our requests leave by the exit after the program's hooks and before
-// go-redis routes them. All other requests pass.
+// exit is a hook on a program's cluster client. It takes the node's requests out of that client after the program's
+// hooks have run, and before go-redis routes them. All other requests pass through.
+// It is needed because a cluster client's hooks cannot be copied, as those of a plain client can.
 type exit struct {
 	relay
-	chained atomic.Int32 // more than once: another hook stands behind the exit
+	chained atomic.Int32 // calls of DialHook; above 1, another hook was added after the exit
 }
 
-// DialHook is called for every hook whenever a hook is added.
+// DialHook counts its calls. go-redis calls it on every hook whenever a hook is added.
 func (e *exit) DialHook(next redis.DialHook) redis.DialHook {
 	e.chained.Add(1)
 	return next
 }
 
-// departure is in the context of a request that is to leave, with the exit as its key.
+// departure marks a request that the [exit] is to take out, and has the function that then sends it. It is stored in
+// the request's context, with the exit as its key.
 type departure struct {
 	request
 	send sender
@@ -39,8 +40,8 @@ func (e *exit) divert(ctx context.Context, r request, next sender) error {
 	return next(ctx, r)
 }
 
-// exits keeps an exit behind the last hook of one client. Hooks cannot be removed, so all
-// nodes of a client share the exit.
+// exits keeps an [exit] after the last hook of one client, and adds a new one if the program adds a hook. Hooks cannot
+// be removed, so all nodes of a client share the exit.
 type exits struct {
 	mu   sync.Mutex
 	last *exit
@@ -59,7 +60,7 @@ func exitsOf(c *redis.ClusterClient) *exits {
 	return all.(*exits)
 }
 
-// through leads requests through the hooks that c has at that moment.
+// through returns a hook that passes each request through c's current hooks, and then takes it out at the exit.
 func (all *exits) through(c *redis.ClusterClient) relay {
 	return func(ctx context.Context, r request, next sender) error {
 		all.mu.Lock()

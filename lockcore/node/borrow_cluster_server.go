@@ -12,9 +12,9 @@ import (
 
 // borrowServer makes the node of one server of a borrowed cluster.
 //
-// Scripts use the program's client of that server. But the program's slot map may be older than
-// ours and lack the server, so the node also has a spare client. The spare sends the scripts
-// in the meantime, and all other commands and subscriptions.
+// Scripts use the program's client for that server. The program's slot map may be older than the node's and lack the
+// server, so the node also has a spare client. The spare sends the scripts until the program's client is found. It
+// always sends all other commands and subscriptions.
 func (n *Node) borrowServer(t target, o Options) *Node {
 	server := newNode(t, o)
 	d := DriverOf(server)
@@ -27,8 +27,8 @@ func (n *Node) borrowServer(t target, o Options) *Node {
 	return server
 }
 
-// clientChooser sends each request for one server with either the program's client or the spare.
-// It is a hook on a view of the spare, so a request that it passes on uses the spare's connections.
+// clientChooser sends each request for one server with either the program's client or the spare. It is a hook on a view
+// of the spare (see [Driver.view]), so a request that it passes on uses the spare's connections.
 type clientChooser struct {
 	server   *Node
 	viaSpare relay
@@ -120,8 +120,8 @@ func (c *clientChooser) dropProgramClient() {
 	c.lookupBegan = time.Time{}
 }
 
-// lookUp finds the program's client of the server, or returns nil.
-// go-redis cannot search by address, so it takes a key that the server owns.
+// lookUp finds the program's client of the server, or returns nil. go-redis cannot search by address, so lookUp needs a
+// key that the server owns.
 func (c *clientChooser) lookUp(key string) relay {
 	server, d := c.server, DriverOf(c.server)
 	client, err := d.lender.clientOfKey(server.life, key)

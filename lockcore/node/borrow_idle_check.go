@@ -9,9 +9,9 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// go-redis checks whether the server has closed a pooled connection only if that is a plain
-// socket. Our own TLS connections show it their socket (wrappedSocket). Those of a program's
-// client cannot, and a lock's command must not be sent twice, so a PING goes first.
+// go-redis checks whether the server has closed a pooled connection, but only on a plain socket. The node's own TLS
+// connections expose their socket for that (wrappedSocket), and those of a program's client do not.
+// A lock's command cannot be retried after a failure, so a PING first tests a connection that may have been idle.
 
 // shortestIdleTimeout is the least that a server's timeout setting can be.
 const shortestIdleTimeout = time.Second
@@ -25,8 +25,8 @@ func guardWire(client *redis.Client) {
 	}
 }
 
-// idleCheck knows which pooled connections may be idle. A pool hands out its most recently
-// used connection, so the nth of concurrent requests gets the nth connection.
+// idleCheck estimates which pooled connections may have been idle. A pool hands out its most recently used connection
+// first, so the nth concurrent request gets the nth connection.
 type idleCheck struct {
 	poolSize int
 

@@ -8,11 +8,11 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A borrowed node sends its commands with a view: a second client on the pool of the program's client.
-// Only Client.WithTimeout makes such a client, and it copies two things that a view must not have.
-// go-redis has no API to remove them, so these private fields are cleared in the copy.
+// A borrowed node sends its commands with a view, which is a second client on the pool of the program's client.
+// Only Client.WithTimeout makes such a client, and it copies two private fields that a view must not have. go-redis has
+// no API to remove them, so they are cleared by reflection.
 const (
-	// The program's hooks would run before the node's, where one that retries sends a lock command twice.
+	// The program's hooks would run before the node's. There, a hook that retries could send a lock command twice.
 	hooksField = "hooksMixin"
 	// See noPipelinePool. Once this field is cleared, pipelines use the main pool.
 	pipelinePoolField = "pipelinePool"
@@ -24,15 +24,16 @@ var errUnknownClient = errors.New("the clients of go-redis " + redis.Version() +
 // clientType is the client of the go-redis that the program was built with. Tests replace it.
 var clientType = reflect.TypeFor[redis.Client]()
 
-// canMakeViews reports whether both fields can be cleared. A missing one may only have been renamed.
+// canMakeViews reports whether both fields exist, and so can be cleared. A missing field is not safe to ignore, since
+// go-redis may only have renamed it.
 func canMakeViews() bool {
 	_, hasHooks := clientType.FieldByName(hooksField)
 	_, hasPipelinePool := clientType.FieldByName(pipelinePoolField)
 	return hasHooks && hasPipelinePool
 }
 
-// view returns a client that shares c's pool, but has no hooks, and has the node's timeout and
-// no retries; see connect for the reasons. It does not change c.
+// view returns a client that shares c's pool. It has the node's timeout, no hooks and no retries; see connect for the
+// reasons. It does not change c.
 func (d *Driver) view(c *redis.Client) *redis.Client {
 	cleared := c.WithTimeout(d.node.timeout)
 	clearField(cleared, hooksField)
@@ -51,8 +52,9 @@ func clearField(c *redis.Client, name string) {
 	reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem().SetZero()
 }
 
-// hooksOf passes a request through the hooks that c has at that moment, and then sends it at most once.
-// A redis.Conn starts with a copy of the hooks, and takes no connection as long as no command gets past them.
+// hooksOf returns a hook that passes a request through c's current hooks, and then sends it at most once.
+// It uses a redis.Conn, which starts with a copy of those hooks. The Conn takes no connection, since no command gets
+// past its last hook.
 func hooksOf(c *redis.Client) relay {
 	return func(ctx context.Context, r request, next sender) error {
 		hooks := c.Conn()

@@ -8,8 +8,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// connectCluster makes the client that a cluster's node hands out. go-redis sends what
-// is no script by itself (see routing), from the same map.
+// connectCluster makes the client that [Node.Client] returns for a cluster. Scripts are routed by [routing]. go-redis
+// routes all other commands itself, with the same slot map.
 func (d *Driver) connectCluster(
 	t target, o Options, connected func(context.Context, *redis.Conn) error,
 ) *redis.ClusterClient {
@@ -32,7 +32,7 @@ func (d *Driver) connectCluster(
 		ReadBufferSize:   o.BufferSize,
 		WriteBufferSize:  o.BufferSize,
 
-		// MaxRedirects stays: a moved slot is no failure.
+		// MaxRedirects keeps its default, since a moved slot is no failure.
 		ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true,
 		MaintNotificationsConfig: noMaintenance(),
 		OnConnect:                connected,

@@ -9,21 +9,21 @@ import (
 	"time"
 )
 
-// endpoint is what the URL of a single server has turned out to name.
+// endpoint records what is behind the address of a single server, such as a whole cluster.
 type endpoint struct {
 	isAnnounced bool // the address is from a sentinel or a cluster, and not from a URL
 	demotion    demotion
 
 	mu       sync.Mutex
-	resolved *Node     // nil while that is not known
-	retryAt  time.Time // for a cluster that could not be reached
+	resolved *Node     // the result of AsCluster; nil while it is unknown
+	retryAt  time.Time // when to try again a cluster whose primaries were unreachable
 }
 
-// AsCluster returns the whole cluster if n is a single server in cluster mode, as the endpoints
-// of managed services are, and otherwise n. It also returns n if no primary is reachable at the
-// address that the cluster announces, as through a forwarded port, and with any error, which is
-// n's. The server is queried until it has replied once. The cluster is closed with n, and n
-// itself stays a single server.
+// AsCluster returns the whole cluster if n is a single server in cluster mode, as the endpoints of managed services
+// are. Otherwise it returns n, also with an error.
+// It returns n too if no primary is reachable at the address that the cluster announces, as through a forwarded port.
+//
+// The server is queried until it has replied once. Closing n closes the cluster, and n itself stays a single server.
 func (n *Node) AsCluster(ctx context.Context) (*Node, error) {
 	if n.topology != Single || n.borrowed || n.target.network != "tcp" {
 		return n, nil

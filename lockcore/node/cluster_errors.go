@@ -6,23 +6,21 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// ServerError is an error with the server of a cluster that it came from.
-// [Explain] leaves the server out, so that it can be shown where others show the
-// node's address; [ServerOf] tells it.
+// ServerError is an error together with the cluster server that it came from. [Explain] omits the address and
+// [ServerOf] returns it, so that a caller can show it in place of the node's address.
 type ServerError struct {
 	// Addr is host:port. It comes from a server and may be anything.
 	Addr string
 	Err  error
 }
 
-// The reply's own words come first, since they begin with its code.
+// Error puts the server's reply first, since that begins with the error code.
 func (e *ServerError) Error() string { return e.Err.Error() + " (" + e.Addr + ")" }
 
 // Unwrap returns what the server said.
 func (e *ServerError) Unwrap() error { return e.Err }
 
-// ServerOf returns the address of the server of a cluster that an error came
-// from; "" if it tells none.
+// ServerOf returns the address of the cluster server that an error came from, or "" if the error has none.
 func ServerOf(err error) string {
 	if at, ok := errors.AsType[*ServerError](err); ok {
 		return at.Addr
@@ -47,8 +45,8 @@ type routingError struct {
 
 func (e *routingError) Error() string { return e.text }
 
-// ErrSentAround is the error of a command that each server of a cluster sends on to
-// another one, as they do while they move the key's slot.
+// ErrSentAround is the error of a command that a cluster's servers keep redirecting to each other, as they do while
+// they move the key's slot.
 var ErrSentAround error = &routingError{"too many cluster redirects; the key's slot is about to move", NotServing}
 
 var (

@@ -9,14 +9,13 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// routing sends scripts on a cluster's keys to the server that has the slot, by
-// our own map and our own reading of redirections. go-redis would do it in its
-// own way: send them to any server at all where it knows of none, again and again
-// where an answer was lost, and to this machine where a server leaves out a host.
-// Anything that is no script it may route, which is for reading and for tests.
+// routing is a hook that sends each script to the primary of its key's slot, and follows redirects itself.
+// go-redis's routing is unsafe for a lock. It picks any server for a slot without an owner, and resends a script whose
+// reply was lost. It also connects to this machine if an address has no host.
+// go-redis still routes all other commands, which only inspection and tests send.
 type routing struct{ cluster *cluster }
 
-// maxRedirects is how often one command is sent on.
+// maxRedirects is how many redirects one command follows.
 const maxRedirects = 4
 
 func (routing) DialHook(next redis.DialHook) redis.DialHook { return next }
@@ -53,7 +52,7 @@ func (r routing) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Proce
 	}
 }
 
-// pipeline sends each server what is for it, to all at once.
+// pipeline splits the commands by server, and sends the parts concurrently.
 func (r routing) pipeline(ctx context.Context, cmds []redis.Cmder, slots []int) error {
 	type part struct {
 		m    *slotMap
@@ -82,7 +81,7 @@ func (r routing) pipeline(ctx context.Context, cmds []redis.Cmder, slots []int) 
 				}
 				_, failure = pipe.Exec(ctx)
 			}
-			// Where no connection could be had, go-redis may tell so only once.
+			// If connecting has failed, go-redis may return that error only for the pipeline, and not in each command.
 			var unsent *StageError
 			for _, i := range p.cmds {
 				err := cmds[i].Err()
@@ -103,9 +102,9 @@ func (r routing) pipeline(ctx context.Context, cmds []redis.Cmder, slots []int) 
 	return nil
 }
 
-// follow deals with what came of a command that was sent to a server by a map: it
-// is sent on to where the server says, or to where a newer map says if it has not
-// reached the server. What may have been carried out is not sent again.
+// follow handles the result err of a command that was sent to server, according to the slot map m. After a redirect, it
+// sends the command to the named server. If the command cannot have run, it tries the slot's owner in a newer map.
+// A command that may have run is never sent again.
 func (r routing) follow(ctx context.Context, cmd redis.Cmder, slot int, server *Node, m *slotMap, err error) error {
 	asking := false
 	for range maxRedirects {
@@ -152,20 +151,19 @@ func (r routing) follow(ctx context.Context, cmd redis.Cmder, slot int, server *
 	return serverError(server, err)
 }
 
-// isUnsent reports whether a command has not reached a server that could have
-// carried it out.
+// isUnsent reports whether a command cannot have run, because connecting failed or a replica rejected it.
 func isUnsent(err error) bool {
 	var s *StageError
 	return errors.As(err, &s) && Classify(err).Unanswered() || Classify(err) == Replica
 }
 
-// watch has the map read again where an error says that it may be out of date.
+// watch schedules a new reading of the slot map if an error suggests that the map is outdated.
 func (r routing) watch(err error) {
 	switch Classify(err) {
 	case Unreachable, TimedOut, Replica:
 		r.cluster.markStale()
 	case Moved:
-		if to, _ := Redirected(err); !to.Once { // else the slot has not moved yet
+		if to, _ := Redirected(err); !to.Once { // after an ASK, the slot has not moved yet
 			r.cluster.markStale()
 		}
 	case NotServing:
@@ -196,8 +194,8 @@ func (c *cluster) ownerIn(m *slotMap, slot int) (*Node, error) {
 	return c.node.Server(addr)
 }
 
-// scriptSlot returns the slot of a script's keys; false for another command, or a
-// script without keys.
+// scriptSlot returns the slot of a script's keys. It returns false for any other command, and for a script without
+// keys.
 func scriptSlot(cmd redis.Cmder) (int, bool) {
 	key, ok := scriptKey(cmd)
 	return Slot(key), ok

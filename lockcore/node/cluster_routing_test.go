@@ -17,7 +17,7 @@ import (
 	"dlock/lockcore/node"
 )
 
-// network is servers that answer what a test says, at addresses of its own.
+// network is a set of mock servers with scripted replies, at made-up addresses.
 type network struct {
 	t        *testing.T
 	mu       sync.Mutex
@@ -30,8 +30,7 @@ func newNetwork(t *testing.T) *network {
 	return &network{t: t, servers: make(map[string]string), dialed: make(map[string]bool), received: make(map[string][]string)}
 }
 
-// serve adds a server that answers with lines of the protocol. An empty answer is
-// to hang up.
+// serve adds a server that replies with raw RESP. An empty reply closes the connection.
 func (w *network) serve(addr string, answer func(words []string) string) {
 	at := labtest.Answering(w.t, func(words []string) (string, bool) {
 		switch strings.ToLower(words[0]) {
@@ -75,7 +74,7 @@ func (w *network) open(url string) *node.Node {
 	return n
 }
 
-// commands are what a server was sent, dialed the addresses that were tried.
+// commands returns the commands that a server has received.
 func (w *network) commands(addr string) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -93,14 +92,14 @@ func (w *network) addresses() []string {
 	return all
 }
 
-// slots is the answer to CLUSTER SLOTS in which each server, host:port, has as much
-// as any other. The host none is NULL.
+// slots returns a reply to CLUSTER SLOTS that divides the slots evenly among the servers, each given as host:port. The
+// host "none" is sent as NULL.
 func slots(servers ...string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "*%d\r\n", len(servers))
 	for i, s := range servers {
 		colon := strings.LastIndexByte(s, ':')
-		host := strings.Trim(s[:colon], "[]") // servers write IPv6 without
+		host := strings.Trim(s[:colon], "[]") // servers write IPv6 addresses without brackets
 		host = fmt.Sprintf("$%d\r\n%s", len(host), host)
 		if s[:colon] == "none" {
 			host = "$-1"
@@ -111,7 +110,7 @@ func slots(servers ...string) string {
 	return b.String()
 }
 
-// always answers with one map, and with one line to anything else.
+// always replies to CLUSTER SLOTS with a fixed map, and to any other command with a fixed line.
 func always(slots, reply string) func(words []string) string {
 	return func(words []string) string {
 		if strings.EqualFold(words[0], "cluster") {
@@ -123,14 +122,13 @@ func always(slots, reply string) func(words []string) string {
 
 const done = "$2\r\nok\r\n"
 
-// script runs one on a key that is in the first half of the slots ("bar"), or in the
-// second ("foo").
+// script runs a script on a key. The key "bar" is in the first half of the slots, and "foo" in the second.
 func script(n *node.Node, key string) error {
 	return n.Client().Eval(context.Background(), "return 'ok'", []string{key}).Err()
 }
 
-// Whatever form the servers give an address, the one that is meant is asked and no
-// other one even connected to: it would be sent the password.
+// However a server writes an address, only the server that is meant gets a connection. Any other would be sent the
+// password.
 func TestAddressesThatServersTell(t *testing.T) {
 	const asked, other = "10.0.0.5:7000", "10.0.0.5:7001"
 	for _, c := range []struct{ name, own, others string }{
@@ -157,7 +155,7 @@ func TestAddressesThatServersTell(t *testing.T) {
 				if got := w.commands(other); (code == "ASK") != slices.Contains(got, "asking") {
 					t.Errorf("after %s it was sent %v", code, got)
 				}
-				// What go-redis sends by itself may fail, but goes nowhere else.
+				// A command that go-redis routes may fail, but must not reach another address.
 				_ = n.Client().Get(t.Context(), "bar").Err()
 				if got := w.addresses(); !slices.Equal(got, []string{asked, other}) {
 					t.Errorf("connected to %v", got)
@@ -167,8 +165,7 @@ func TestAddressesThatServersTell(t *testing.T) {
 	}
 }
 
-// What go-redis sends by itself goes by the same map. It has rules of its own for
-// some addresses.
+// Commands that go-redis routes use the same slot map, although go-redis has its own rules for some addresses.
 func TestTheClientHasTheSameMap(t *testing.T) {
 	for _, addr := range []string{"10.0.0.5:7000", "127.0.0.2:7000", "[::1]:7000", "[2001:db8::1]:7000", "localhost:7000", "h:7000"} {
 		w := newNetwork(t)
@@ -220,7 +217,7 @@ func TestASlotWithoutAServer(t *testing.T) {
 	}
 }
 
-// A script whose answer was lost may have run, and is not sent again.
+// A script whose reply was lost may have run, and is not sent again.
 func TestALostAnswerIsNotAskedForAgain(t *testing.T) {
 	w := newNetwork(t)
 	w.serve("10.0.0.5:7000", always(slots("10.0.0.5:7000"), ""))
@@ -234,7 +231,7 @@ func TestALostAnswerIsNotAskedForAgain(t *testing.T) {
 	}
 }
 
-// Servers that send a command from one to the other for ever do not hold it.
+// A command ends with an error if the servers keep redirecting it to each other.
 func TestServersThatSendUsAround(t *testing.T) {
 	w := newNetwork(t)
 	w.serve("10.0.0.5:7000", always(slots("10.0.0.5:7000"), "-MOVED 5061 10.0.0.6:7000\r\n"))
@@ -244,8 +241,8 @@ func TestServersThatSendUsAround(t *testing.T) {
 	}
 }
 
-// A host of the URL that is down, and a server that was cut off and tells of old
-// times, do not matter while the others agree.
+// While most servers agree on the slot map, it does not matter that a host in the URL is down, or that a cut-off server
+// reports an old map.
 func TestWhatMostServersTellCounts(t *testing.T) {
 	w := newNetwork(t)
 	const old, now = "10.0.0.1:1", "10.0.0.2:1"
@@ -260,8 +257,8 @@ func TestWhatMostServersTellCounts(t *testing.T) {
 	}
 }
 
-// The map is read again when a server is gone or has become a replica, from those
-// that it names itself: the URL's only host is the one that is gone.
+// The slot map is read again when a server is gone or has become a replica. The servers of the old map are queried,
+// since the URL's only host is the one that is gone.
 func TestAServerThatIsNoPrimaryAnyMore(t *testing.T) {
 	const first, second = "10.0.0.1:1", "10.0.0.2:1"
 	replica := strings.Replace(slots(first), "*3\r\n:0\r\n", "*4\r\n:0\r\n", 1) + "*3\r\n$8\r\n10.0.0.2\r\n:1\r\n$1\r\ny\r\n"

@@ -15,10 +15,11 @@ type seedReply struct {
 	ids, addrs []string
 }
 
-// CommonCluster returns the cluster whose seeds the nodes are. It returns nil if they may be independent servers, as
-// those of different clusters are, or if no primary is reachable at its announced address. The first reply of a
-// server that is in no cluster decides, and no reply is awaited for longer than a command's timeout.
-// The caller closes the cluster.
+// CommonCluster returns a node for the whole cluster if all nodes are servers of one cluster. The caller closes it.
+// It returns nil if the nodes may be independent, as servers of different clusters are. It also returns nil if no
+// primary is reachable at its announced address.
+// One reply from a server outside any cluster ends the check, and no reply is awaited for longer than a command's
+// timeout.
 func CommonCluster(ctx context.Context, nodes []*Node) *Node {
 	cannotBeSeed := func(n *Node) bool {
 		return n.topology != Single || n.borrowed || n.target.network != "tcp" || n.db != nodes[0].db
@@ -47,8 +48,8 @@ func CommonCluster(ctx context.Context, nodes []*Node) *Node {
 	return whole
 }
 
-// confirmedSeeds returns the nodes that are known to be in one cluster, or nil if any is known not to be.
-// The first has replied.
+// confirmedSeeds returns the nodes that are known to be in one cluster, or nil if any is known not to be. The first
+// node of the result has replied.
 func confirmedSeeds(ctx context.Context, nodes []*Node) (seeds []*Node) {
 	replies := make(chan seedReply, len(nodes))
 	for _, n := range nodes {

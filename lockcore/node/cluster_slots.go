@@ -18,15 +18,15 @@ type SlotRange struct{ From, To int }
 // SlotCount is how many hash slots a cluster has.
 const SlotCount = 16384
 
-// informant is a server of a cluster that tells where others are. What it leaves
-// out of an address is what it was reached by itself.
+// informant is a cluster server that reports the addresses of other servers. If it omits a part of an address, that
+// part is taken from the address at which the informant was reached.
 type informant struct {
 	host, port string
 	loopback   bool // it is on this machine
-	tls        bool // it was spoken to over TLS
+	tls        bool // it was reached over TLS
 }
 
-// informant is this server as one that tells where others are.
+// informant describes this server, so that the addresses in its replies can be completed.
 func (n *Node) informant() informant {
 	i := informant{tls: n.target.tls != nil || n.options.TLS}
 	i.host, i.port, _ = net.SplitHostPort(n.addr)
@@ -43,17 +43,16 @@ func isLoopback(host string) bool {
 	return ip != nil && ip.IsLoopback() || strings.EqualFold(host, "localhost")
 }
 
-// locate returns the address of a server that an informant speaks of, "" if it
-// cannot be known from that. A password goes to this address, so nothing is made
-// up:
+// locate returns the address of a server that the informant has reported as host and port, or "" if it is unknown. The
+// password is sent to this address, so nothing is guessed:
 //
 //   - No host means the informant's own (cluster-preferred-endpoint-type
 //     unknown-endpoint, or a server that does not know its address yet).
 //   - "?" is a server whose name was not configured.
-//   - A loopback address is true on the informant's machine. Seen from another
-//     one it means that machine.
-//   - Port 0 is what some servers without a port for plain connections tell;
-//     they have all the same one for TLS.
+//   - A loopback address means the informant's machine. If that is not this
+//     machine, the informant's host replaces it.
+//   - Some servers that accept only TLS report port 0. They all use the same
+//     port as the informant.
 func (i informant) locate(host string, port int) string {
 	ip := net.ParseIP(host)
 	switch {
@@ -74,21 +73,20 @@ func (i informant) locate(host string, port int) string {
 	return net.JoinHostPort(host, at)
 }
 
-// shard is a run of slots and who has it, the primary first. Of a server whose
-// address is not known it is "".
+// shard is a range of slots with the addresses of its servers, the primary first. An unknown address is "".
 type shard struct {
 	SlotRange
 	servers []string
 }
 
-// slotMap is a cluster's answer to CLUSTER SLOTS. It is never changed.
+// slotMap is a cluster's reply to CLUSTER SLOTS. It is immutable.
 type slotMap struct {
 	shards []shard // by slot
 }
 
 var errBadSlots = errors.New("invalid reply to CLUSTER SLOTS")
 
-// readSlots reads the answer to CLUSTER SLOTS.
+// readSlots parses the reply to CLUSTER SLOTS.
 func readSlots(reply any, from informant) (*slotMap, error) {
 	ranges, ok := reply.([]any)
 	if !ok || len(ranges) > SlotCount {
@@ -124,7 +122,7 @@ func readSlots(reply any, from informant) (*slotMap, error) {
 	return m, nil
 }
 
-// readShard reads one element of the answer to CLUSTER SLOTS, and reports whether it is valid.
+// readShard parses one element of the reply to CLUSTER SLOTS, and reports whether it is valid.
 func readShard(element any, from informant) (shard, bool) {
 	parts, ok := element.([]any)
 	if !ok || len(parts) < 3 {
@@ -200,12 +198,12 @@ func (m *slotMap) servers() []string {
 	return slices.DeleteFunc(out, func(addr string) bool { return addr == "" })
 }
 
-// text is the same for maps that give the slots to the same primaries.
+// text returns a string that is equal for two maps if they give the slots to the same primaries.
 func (m *slotMap) text() string {
 	var b strings.Builder
 	for i, s := range m.shards {
 		if i > 0 && m.shards[i-1].servers[0] == s.servers[0] && m.shards[i-1].To+1 == s.From {
-			continue // servers cut the same run in different pieces
+			continue // servers may split the same range differently
 		}
 		fmt.Fprintf(&b, "%d %q ", s.From, s.servers[0])
 		if i+1 == len(m.shards) || m.shards[i+1].From != s.To+1 {
@@ -215,8 +213,7 @@ func (m *slotMap) text() string {
 	return b.String()
 }
 
-// Slot returns the hash slot that a key is in: that of its hash tag, if it has
-// one.
+// Slot returns the hash slot of a key. If the key has a hash tag, only the tag is hashed.
 func Slot(key string) int {
 	if _, after, found := strings.Cut(key, "{"); found {
 		if tag, _, found := strings.Cut(after, "}"); found && tag != "" {
@@ -238,19 +235,17 @@ func Slot(key string) int {
 	return int(crc % SlotCount)
 }
 
-// Redirect is a server's answer that another one serves the key.
+// Redirect is a MOVED or ASK reply, which says that another server has the key.
 type Redirect struct {
-	// Addr is host:port. From [Node.Redirected] it is "" where the server does
-	// not tell the address. From [Redirected] it has no host where that is the
-	// one of the server that answered.
+	// Addr is host:port. If the reply has no host, [Redirected] leaves the host empty, which means the replying
+	// server's. [Node.Redirected] completes the address, or leaves Addr empty if it cannot.
 	Addr string
-	// Once says that only this command is meant, and must be preceded by
-	// ASKING: the slot is on its way there.
+	// Once marks an ASK, which a server sends while the slot is migrating. It applies only to this command, which must
+	// be preceded by ASKING.
 	Once bool
 }
 
-// Redirected reads a redirection out of an error, with the host as the server
-// wrote it.
+// Redirected parses a MOVED or ASK error, and returns the host as the server wrote it.
 func Redirected(err error) (Redirect, bool) {
 	host, port, once, ok := redirection(err)
 	if !ok {
@@ -259,8 +254,8 @@ func Redirected(err error) (Redirect, bool) {
 	return Redirect{Addr: net.JoinHostPort(host, strconv.Itoa(port)), Once: once}, true
 }
 
-// Redirected reads a redirection out of an error that this server answered. It
-// reads the address as that of a server in CLUSTER SLOTS.
+// Redirected parses a MOVED or ASK error from this server. It completes the address by the same rules as one in CLUSTER
+// SLOTS.
 func (n *Node) Redirected(err error) (Redirect, bool) {
 	host, port, once, ok := redirection(err)
 	if !ok {
@@ -269,8 +264,7 @@ func (n *Node) Redirected(err error) (Redirect, bool) {
 	return Redirect{Addr: n.informant().locate(host, port), Once: once}, true
 }
 
-// redirection takes MOVED 3999 10.0.0.1:6381 apart. Servers write IPv6 addresses
-// without brackets.
+// redirection parses an error such as MOVED 3999 10.0.0.1:6381. Servers write IPv6 addresses without brackets.
 func redirection(err error) (host string, port int, once, ok bool) {
 	reply, isReply := errors.AsType[redis.Error](err)
 	if !isReply || Classify(err) != Moved {

@@ -13,15 +13,15 @@ import (
 // keepAliveInterval is below the idle timeouts of servers and proxies.
 const keepAliveInterval = 2 * time.Second
 
-// keepAlive keeps a connection that watches keys from being idle. It watches one of them again, which changes
-// nothing. Unlike PING that needs no further permission, and a proxy cannot answer it for the server.
+// keepAlive keeps a connection that has sent WATCH from being closed as idle. It repeats the WATCH for one key, which
+// changes nothing. Unlike PING, that needs no further permission, and a proxy cannot reply in the server's place.
 type keepAlive struct {
 	timeout time.Duration
 	// turn is taken for each request, and guards isWatching.
 	turn       chan struct{}
 	isWatching bool // the last command was WATCH, so no transaction is open
-	// isPending says that the repeated WATCH awaits its reply. It has no timeout: that would close the
-	// connection during a stall which is over before the watch is needed.
+	// isPending says that the repeated WATCH awaits its reply. That reply has no timeout. A timeout would close the
+	// connection during a stall that may be over before the watch is needed.
 	isPending atomic.Bool
 }
 
@@ -31,7 +31,7 @@ func newKeepAlive(timeout time.Duration) *keepAlive {
 	return &keepAlive{timeout: timeout, turn: make(chan struct{}, 1), isWatching: true}
 }
 
-// start takes a connection that watches the key, and runs until ctx ends and closes it.
+// start begins to repeat the WATCH of key on conn, until ctx ends.
 func (k *keepAlive) start(ctx context.Context, conn *redis.Conn, key string) {
 	conn.AddHook(relay(k.inTurn))
 	own := context.WithValue(context.WithoutCancel(ctx), keepAliveKey{}, true)
@@ -59,7 +59,8 @@ func (k *keepAlive) repeat(ctx context.Context, conn *redis.Conn, key string) {
 	}
 }
 
-// inTurn sends any other request, which times out if a repeated WATCH stays without a reply.
+// inTurn is a hook that makes every other request wait until a repeated WATCH has its reply. The request times out if
+// that reply does not come.
 func (k *keepAlive) inTurn(ctx context.Context, r request, next sender) error {
 	if ctx.Value(keepAliveKey{}) != nil {
 		return next(ctx, r)
@@ -95,7 +96,7 @@ func (patientDialing) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.
 	return next
 }
 
-// patientConn has no deadline for the reply to a repeated WATCH. go-redis cannot lift it for one command.
+// patientConn has no deadline for the reply to a repeated WATCH. go-redis cannot remove the deadline for one command.
 type patientConn struct {
 	net.Conn
 	alive *keepAlive

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// tunnel makes a connection with Options.Via, and returns it when the server has answered
-// through it. Else the tunnel's start would count against the timeout of a command.
+// tunnel makes a connection with Options.Via, and returns it only once the server has replied through it. Otherwise the
+// tunnel's start would count against the timeout of a command.
 func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) (net.Conn, error) {
 	raw, err := n.options.Via(ctx, network, addr)
 	if err != nil {
@@ -20,7 +20,8 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 	}
 	defer context.AfterFunc(n.life, func() { _ = raw.Close() })()
 	defer context.AfterFunc(ctx, func() {
-		// The time limit is the tunnel's, which knows whether a person is being asked.
+		// A deadline does not close the connection. The tunnel has its own time limit, since it knows whether it is
+		// prompting the user.
 		if errors.Is(ctx.Err(), context.Canceled) {
 			_ = raw.Close()
 		}
@@ -53,7 +54,8 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 	return nil, &StageError{stage, err}
 }
 
-// firstReply limits the rest of an answer once its first byte has come.
+// firstReply is a connection whose deadline starts with the first byte that arrives. The remainder of the reply must
+// come within rest.
 type firstReply struct {
 	net.Conn
 	rest time.Duration
@@ -72,7 +74,7 @@ func (f *firstReply) Read(b []byte) (int, error) {
 var errNoRedis = errors.New("the reply is not from Redis; " +
 	"check the port, and that the command prints no extra output and uses no terminal (-t)")
 
-// knock makes the server send one line. An error reply will do, since the client has not logged in
+// knock sends PING, and checks that the reply is from Redis. An error reply will do, since the client has not logged in
 // yet.
 func knock(conn net.Conn) error {
 	if _, err := io.WriteString(conn, "*1\r\n$4\r\nPING\r\n"); err != nil {

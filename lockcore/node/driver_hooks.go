@@ -13,7 +13,7 @@ type request struct {
 	piped bool
 }
 
-// sender takes a request further.
+// sender sends a request, or passes it to the next hook.
 type sender func(context.Context, request) error
 
 // processor is a client or a connection.
@@ -43,11 +43,11 @@ func (r request) fail(err error) error {
 	return err
 }
 
-// within reports whether another request carries this one.
+// within reports whether other contains this request's commands. A hook may have added commands to it.
 func (r request) within(other request) bool { return slices.Contains(other.cmds, r.cmds[0]) }
 
-// dereferenceArgs puts values in the place of the lock core's pointers, which a program's
-// hooks would print as addresses.
+// dereferenceArgs replaces the pointers among the commands' arguments with their values. The lock core passes pointers,
+// which a program's hooks would log as addresses.
 func (r request) dereferenceArgs() {
 	for _, cmd := range r.cmds {
 		args := cmd.Args()
@@ -66,8 +66,8 @@ func (r request) dereferenceArgs() {
 	}
 }
 
-// once returns a sender that sends the request no second time. A hook that retries
-// would hide that the first request may still arrive.
+// once returns a sender that sends the request at most once, and repeats the outcome on later calls. Otherwise a hook
+// that retries would hide that the first attempt may still reach the server.
 func (r request) once(next sender) sender {
 	var sent bool
 	var outcome error

@@ -25,7 +25,7 @@ type replyLimits struct {
 	payload int64 // bytes that are left of a string, with its CRLF
 }
 
-// check takes the next bytes that were read.
+// check follows the next bytes that were read, and returns errHugeReply if they announce a length above the limits.
 func (l *replyLimits) check(b []byte) error {
 	for len(b) > 0 {
 		if l.payload > 0 {
@@ -91,15 +91,15 @@ type limitedConn struct {
 func (c *limitedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if err := c.limits.check(b[:n]); err != nil {
-		_ = c.Close() // a subscription would read on
+		_ = c.Close() // otherwise a subscription would keep reading
 		return 0, err
 	}
 	return n, err
 }
 
-// CatchHugeReply calls read, and returns an error if go-redis panics there at the length that a
-// reply announces. The bytes of a program's own connections cannot be checked beforehand. Commands
-// of [Node.Client] are covered already; the messages of a subscription are not.
+// CatchHugeReply calls read, and returns an error if go-redis panics because a reply announces a huge length. It is for
+// a program's own connections, whose bytes cannot be checked beforehand.
+// Commands of [Node.Client] are covered already, but the messages of a subscription are not.
 func CatchHugeReply(read func() error) (err error) {
 	defer func() {
 		cause := recover()

@@ -43,7 +43,7 @@ func hasErrno(err error, numbers []syscall.Errno) bool {
 	return slices.ContainsFunc(numbers, func(n syscall.Errno) bool { return errors.Is(err, n) })
 }
 
-// explain returns "" for an error that has none of the numbers.
+// explain words the failure of a connection. It returns "" for an error that has none of the numbers in e.
 func (e errnos) explain(err error) string {
 	switch {
 	case hasErrno(err, e.refused):

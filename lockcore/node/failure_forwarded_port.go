@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// This file explains the failures that are typical of a forwarded port: it accepts connections although its server
-// is down, and it does not lead to the other servers of a deployment.
+// This file explains the failures that are typical of a forwarded port. Such a port accepts connections although its
+// server is down, and it does not lead to the other servers of a deployment.
 
 type dialFunc = func(ctx context.Context, network, addr string) (net.Conn, error)
 
@@ -63,8 +63,9 @@ type redisHandshakeError struct{ error }
 
 func (e redisHandshakeError) Unwrap() error { return e.error }
 
-// explainEarlyClose is for a connection that was closed before the server's first reply. A server at maxclients
-// sends no error over TLS, and on a Unix socket our first write can fail before its error is read.
+// explainEarlyClose lists the possible causes when a connection was closed before the server's first reply.
+// They include maxclients, whose error does not always arrive. The server sends none over TLS, and on a Unix socket the
+// first write can fail before the error is read.
 func explainEarlyClose(s *StageError) string {
 	const closed = "connection closed by the server or a tunnel (the server may be down behind the tunnel, "
 	const full = "may have reached maxclients, "

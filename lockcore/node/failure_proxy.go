@@ -11,15 +11,17 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Doing without HELLO would not help: such a proxy also closes the connection on SCAN, INFO and
-// SUBSCRIBE, and sends a script to the server of its first key, whichever has the other keys.
+// errProxy rejects such a proxy, since dlock could not work through it even without HELLO. The proxy also closes the
+// connection on SCAN, INFO and SUBSCRIBE. And it sends a script to the server of its first key, wherever the other keys
+// are.
 var errProxy = errors.New("this is a proxy such as twemproxy: " +
 	"it replies to PING and closes the connection on HELLO; connect to the Redis server behind it")
 
 // proxyHook tells a proxy from a port that wants TLS. Both close the connection on HELLO.
 type proxyHook struct {
 	options *redis.Options
-	// Either ends the probing, so that an overloaded server gets no extra connections.
+	// greeted says that the server has replied to HELLO, and proxy that it is a proxy. Once either is set, no further
+	// test connection is opened, which would burden an overloaded server.
 	greeted, proxy atomic.Bool
 }
 
@@ -45,7 +47,8 @@ func (h *proxyHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	}
 }
 
-// behavesLikeProxy sends both commands on one connection, since the first one may have been cut by chance.
+// behavesLikeProxy reports whether the server replies to PING and then closes the same connection on HELLO. One closed
+// connection alone proves nothing, since it may have been cut by chance.
 func (h *proxyHook) behavesLikeProxy(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, max(h.options.DialTimeout, time.Second))
 	defer cancel()

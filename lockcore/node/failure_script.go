@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// A server wraps the error that ends a script: Redis since 7.0 and Valkey say behind
-// it where the script failed, older ones and embedded nodes before it. Either tells a
-// person nothing, and the latter hides the error's code.
+// A server adds to a script's error where the script failed. Redis since 7.0 and Valkey append that (scriptTrace),
+// while older servers and embedded nodes put it in front (scriptFrame).
+// Neither helps a user, and the text in front also hides the error's code.
 var (
 	scriptTrace = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`\.? script: (?:[0-9a-f]{40}, )?on @user_script:[0-9]+\.?$`)
@@ -19,7 +19,7 @@ var (
 	})
 )
 
-// unscripted is what a server said of a command, also where a script has sent it.
+// unscripted returns a server's error without the text that says where a script failed.
 func unscripted(text string) string {
 	if frame := scriptFrame().FindString(text); frame != "" {
 		text = strings.TrimSuffix(text[len(frame):], ".")

@@ -8,8 +8,8 @@ import (
 	"dlock/demo/lab/labtest"
 )
 
-// What servers of several versions answer when a script fails. Where it failed is of no
-// use to a person; the rest of the sentence is, and so is its code.
+// These are the replies of several server versions when a script fails. A user needs the error's code and text, but not
+// where the script failed.
 func TestErrorsOfScripts(t *testing.T) {
 	const (
 		trace = " script: 8eb052f979563f9cec0368d3c88ae02464ed9039, on @user_script:43."
@@ -65,7 +65,7 @@ func TestErrorsOfScripts(t *testing.T) {
 		// Of Lua itself.
 		{"ERR user_script:1: attempt to index local 'a' (a nil value)" + trace, "attempt to index local 'a' (a nil value)", Refused},
 		{"ERR user_script:1: attempt to index local 'a' (a nil value)" + short, "attempt to index local 'a' (a nil value)", Refused},
-		// What only looks like it.
+		// These only resemble the error of a script.
 		{"ERR the script: 8eb0, on @user_script:43. and something after that", "ERR the script: 8eb0, on @user_script:43. and something after that", Refused},
 		{"ERR no user_script:OOM", "ERR no user_script:OOM", Refused},
 	} {
@@ -78,8 +78,7 @@ func TestErrorsOfScripts(t *testing.T) {
 	}
 }
 
-// The gate runs this with several servers, so that one that words it in another way is
-// noticed.
+// CI runs this test with several servers, so that a new wording of the errors is noticed.
 func TestServersWordErrorsOfScripts(t *testing.T) {
 	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process})
 	c := labtest.Client(t, l.Nodes()[0])

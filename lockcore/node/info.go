@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// These bound the bytes that are parsed of INFO and of one value: ten times what a server sends.
+// These bound the bytes that are parsed of a reply to INFO, and of one value in it. Each is ten times the usual size.
 const (
 	maxInfoBytes = 1 << 18
 	maxInfoValue = 512

@@ -13,7 +13,8 @@ import (
 
 // Identity tells apart the servers that one address leads to at different times.
 type Identity struct {
-	// Run changes with each start. A replica shares one of its Histories with its primary, also once promoted.
+	// Run is the run ID, which changes with each start. Histories has the replication IDs. A replica shares one of them
+	// with its primary, also after a promotion.
 	Run       string
 	Histories []string
 	// Setup is what a restart keeps: the server's own port and its config file.
@@ -24,8 +25,8 @@ type Identity struct {
 // ErrNoIdentity is returned by [Node.Identify] for a server or proxy whose INFO lacks a run ID.
 var ErrNoIdentity = errors.New("INFO does not identify the server")
 
-// MayBeForwarded reports whether the node is one server at a loopback address, which a forwarded port
-// may lead to another server the next time.
+// MayBeForwarded reports whether the node is one server at a loopback address. That may be a forwarded port, which can
+// lead to another server the next time.
 func (n *Node) MayBeForwarded() bool {
 	if n.topology != Single || n.target.network != "tcp" || n.options.Via != nil {
 		return false

@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// Sampler is one connection on which a server reports the commands that it runs, in any number of short samples.
-// They show all clients' commands with their values, so none of it may be printed. MONITOR writes nothing,
-// so a read-only node sends it.
+// Sampler is one connection on which a server reports the commands that it runs, in any number of short samples. The
+// samples show all clients' commands with their values, so they must never be printed. MONITOR writes nothing, so a
+// read-only node sends it.
 //
 // A plain MONITOR whose reader stalls grows the server's memory until keys are evicted. This connection subscribes
-// first, so the pub/sub output buffer limit applies. MONITOR is not sent to a server that rejects a precaution.
+// first, so the pub/sub output buffer limit applies. MONITOR is not sent to a server that rejects SUBSCRIBE or WAIT.
 //
 // A sample is one write: INFO, SUBSCRIBE, MONITOR, WAIT, INFO, RESET and HELLO. The server therefore ends it whatever
 // happens to this process. If the next sample arrives during the WAIT, the server starts it directly after
@@ -30,14 +30,14 @@ type Sampler struct {
 	resetErr error
 	hasInfo  bool
 	isSingle bool
-	// length is that of the sample that was requested last.
+	// length is the duration of the sample that was requested last.
 	length time.Duration
 
 	awaited awaitedReply
 	inLine  bool
-	// timerReply is held back until the sample's other replies have been read.
+	// timerReply is the reply to WAIT. It is held back until the sample's other replies have been read.
 	timerReply bytes.Buffer
-	// commands is the server's count at the end of the last sample, or 0 if that is unknown.
+	// commands is the server's total_commands_processed at the end of the last sample, or 0 if that is unknown.
 	commands int64
 }
 
@@ -60,8 +60,8 @@ type SampleStart struct {
 	Counted bool
 }
 
-// OpenSampler connects to one server, and tests all commands of a sample except MONITOR. A failure of one is
-// a [StageError] with its name. The end of ctx closes the connection.
+// OpenSampler connects to one server, and tests all commands of a sample except MONITOR. If a command fails, the error
+// is a [StageError] with that command's name. The end of ctx closes the connection.
 func (n *Node) OpenSampler(ctx context.Context) (*Sampler, error) {
 	s, err := n.openSampler(ctx)
 	if errors.Is(err, errLoginLost) {
@@ -93,8 +93,8 @@ func (n *Node) openSampler(ctx context.Context) (*Sampler, error) {
 	return s, err
 }
 
-// testPrecautions tests the commands that limit a sample. It sends further commands in the same write, and leaves
-// their replies unread.
+// testPrecautions tests SUBSCRIBE and WAIT, which limit a sample. It sends the commands in further in the same write,
+// and leaves their replies unread.
 func (s *Sampler) testPrecautions(further ...[]string) error {
 	commands := append([][]string{{"SUBSCRIBE", monitorChannel}, wait(0)}, further...)
 	if err := s.conn.call(s.patience(), commands...); err != nil {
@@ -139,7 +139,8 @@ func (s *Sampler) readReset() error {
 	return s.skipReplies(Auth)
 }
 
-// readResetWithUsers also compares the users before and after, since HELLO succeeds if the default user has no password.
+// readResetWithUsers is readReset for a login by certificate. It also compares the users before and after RESET, since
+// a successful HELLO may have logged in as a default user that has no password.
 func (s *Sampler) readResetWithUsers() error {
 	before, err := s.readUser()
 	if err != nil {
@@ -240,9 +241,9 @@ func (s *Sampler) Next() (start SampleStart, err error) {
 	return start, s.input.setTimeout(s.length + s.patience())
 }
 
-// Read returns the lines of the running sample, then the integer reply to its WAIT, and then [io.EOF]. Any other
-// reply means that the sample has failed. The first and the last line are those of the sample's own commands, and
-// so have its times on the server's clock. A single sample lacks that last line.
+// Read returns the lines of the running sample, then the integer reply to its WAIT, and then [io.EOF]. Any other reply
+// means that the sample has failed. The first and the last line are those of the sample's own commands, and so have its
+// times on the server's clock. If [Sampler.IsSingle] is true, that last line is missing.
 func (s *Sampler) Read(p []byte) (int, error) {
 	if err := s.skipToLine(); err != nil {
 		return 0, s.node.redacted(err)

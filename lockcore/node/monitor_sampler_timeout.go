@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// timedReader reads with a timeout, which it starts again once if this process was suspended as it expired.
-// The reply may then have arrived in time, so that timeout says nothing about the server.
+// timedReader reads with a timeout. If this process was suspended when the timeout expired, it starts the timeout once
+// more. The reply may have arrived in time, so the first timeout says nothing about the server.
 type timedReader struct {
 	conn    net.Conn
 	timeout time.Duration

@@ -7,16 +7,17 @@ import (
 	"time"
 )
 
-// The server buffers what a stalled listener does not read, until it evicts keys. So a listener
-// holds short leases, each of which is a pipeline that ends itself:
+// The server buffers what a stalled listener does not read, and that buffer can grow until keys are evicted. A listener
+// therefore subscribes only for short leases. Each lease is a pipeline that ends itself:
 //
 //	HELLO 3, SUBSCRIBE, PSUBSCRIBE, WAIT, PUNSUBSCRIBE, UNSUBSCRIBE, HELLO 2
 //
-// A server sends no invalidations over RESP2. CLIENT TRACKING OFF would end them too, but it
-// drops the keys written in the same cycle of the server: a tenth of all writes on a quiet one.
+// HELLO 2 pauses tracking, since a server sends no invalidations over RESP2. CLIENT TRACKING OFF would do that too, but
+// it drops the keys written in the same cycle of the server's event loop. On a quiet server, those are a tenth of all
+// writes.
 
 const (
-	// leasesAhead are queued on the server, so that a renewal may be late.
+	// leasesAhead is how many leases are queued on the server, so that a late renewal leaves no gap.
 	leasesAhead = 3
 	// timerTick is how late an idle server ends a WAIT, with the default hz.
 	timerTick = 100 * time.Millisecond
@@ -57,14 +58,14 @@ type Listener struct {
 	interest           Interest
 	subscribes         bool
 	patience, rtt      time.Duration
-	lease              time.Duration // the length of the last one
-	renewed, paidUntil time.Time     // the latter is the earliest end of all leases sent
+	lease              time.Duration // the length of the last lease
+	renewed, paidUntil time.Time     // paidUntil is the earliest time at which all sent leases can have ended
 }
 
 var errNoTimer = &StageError{"WAIT", errorReply("ERR it is rejected, or returns before its timeout")}
 
-// Listen connects to one server, and listens until ctx ends. It writes nothing to the server, and
-// it never reconnects. A server that rejects WAIT, as a replica does, gives a [StageError] of that name.
+// Listen connects to one server, and listens until ctx ends. It writes nothing to the server, and it never reconnects.
+// A server that rejects WAIT, as a replica does, causes a [StageError] with the stage WAIT.
 func (n *Node) Listen(ctx context.Context, i Interest) (*Listener, error) {
 	l := &Listener{interest: i, patience: n.timeout + listenPatience, renewed: time.Now(), paidUntil: time.Now()}
 	if _, err := n.openMonitor(ctx, l.start); err != nil {
@@ -73,7 +74,7 @@ func (n *Node) Listen(ctx context.Context, i Interest) (*Listener, error) {
 	return l, nil
 }
 
-// start tries each command of a lease, and then begins.
+// start tests which commands of a lease the server accepts, and then sends the first leases.
 func (l *Listener) start(m *monitor) (broken error) {
 	l.m = m
 	accepts := func(commands ...[]string) bool {
@@ -92,7 +93,7 @@ func (l *Listener) start(m *monitor) (broken error) {
 		return accepted && broken == nil
 	}
 
-	l.rtt = time.Since(m.sent) // of the login
+	l.rtt = time.Since(m.sent) // the round trip of the login
 	accepts([]string{"CLIENT", "SETNAME", ClientName})
 	if !accepts([]string{"WAIT", "0", "1"}, []string{"HELLO", "2"}, []string{"HELLO", "3"}) {
 		return cmp.Or(broken, error(errNoTimer))
@@ -123,7 +124,7 @@ func (l *Listener) sendFirstLeases() error {
 	for _, prefix := range l.interest.Prefixes {
 		track = append(track, "PREFIX", prefix)
 	}
-	// In one write, so that tracking is never on without its end.
+	// The commands go in one write, so that tracking is never on without a lease that ends it.
 	err := l.m.call(l.patience, append([][]string{track}, leases...)...)
 	l.Tracks = err == nil
 	if isRejection(err) {
@@ -154,8 +155,8 @@ func (l *Listener) nextLease() [][]string {
 	return append(append(begin, end...), []string{"HELLO", "2"})
 }
 
-// Next waits for a notice, at most for some seconds. Leases are renewed only while it is called.
-// After an error the listener is of no use, and its context should end.
+// Next waits for a notice, at most for some seconds. Leases are renewed only while it is called. After an error the
+// listener cannot be used again, and the caller should cancel its context.
 func (l *Listener) Next() (Notice, error) {
 	_ = l.m.conn.SetDeadline(time.Now().Add(l.patience)) // a closed connection fails the read too
 	kind, words, err := l.m.readReply()

@@ -16,8 +16,9 @@ func (n *Node) InDatabase(db int) (*Node, error) {
 	return other, nil
 }
 
-// Duplicate is [Node.InDatabase] for n's own database, and for a task that n outlives. A TLS handshake that is pending
-// when the duplicate is closed goes on, and serves n or its next duplicate. The caller must not send SELECT.
+// Duplicate is [Node.InDatabase] for n's own database. It is for a task that ends before n is closed.
+// A TLS handshake that is pending when the duplicate is closed goes on, and n or its next duplicate gets the
+// connection. The caller must not send SELECT.
 func (n *Node) Duplicate() (*Node, error) {
 	if n.borrowed {
 		return nil, errBorrowed
@@ -27,8 +28,8 @@ func (n *Node) Duplicate() (*Node, error) {
 	return other, nil
 }
 
-// duplicate shares n's gates. Another database cannot, since a spare may have had its SELECT, and a login to
-// database 0 sends none.
+// duplicate returns a node that shares n's pending and spare connections. A node for another database cannot share
+// them: a spare connection may have sent SELECT already, and a login to database 0 would not undo that.
 func (n *Node) duplicate(o Options) *Node {
 	other := open(n.target, o)
 	other.handshakes = n.handshakes

@@ -12,15 +12,15 @@ import (
 // Peeked describes a pipeline that [Node.Peek] has sent.
 type Peeked struct {
 	KeptIdleTimes bool // the node's reads do not reset idle times
-	Commands      int  // including those that Peek has added
+	Commands      int  // the number of commands sent, including those that Peek has added
 }
 
-// Peek sends commands as one pipeline, and returns the first error. If they only read, and the server safely
-// allows it, they do not reset the idle times of their keys. That takes no further round trip. It is never so for a
-// node of [FromClient], nor for a whole deployment: see [Node.Server].
+// Peek sends commands as one pipeline, and returns the first error. If all of them only read, it keeps their keys' idle
+// times with CLIENT NO-TOUCH where that is safe. That takes no further round trip.
+// Idle times are not kept for a node of [FromClient], or for a whole deployment; see [Node.Server].
 //
-// On Windows, reads are repeated if they fail on a connection that the server may have closed while it was idle.
-// Each failure discards one, so they are repeated at most once for each idle connection.
+// On Windows, reads are repeated if they fail on a connection that the server may have closed while it was idle. Each
+// failure discards one connection, so the reads are repeated at most once for each idle connection.
 func (n *Node) Peek(ctx context.Context, cmds []redis.Cmder) (Peeked, error) {
 	for left := n.uncheckedConnections(); ; left-- {
 		mayRepeat := left > 0 && !slices.ContainsFunc(cmds, isWriteOrScript)
@@ -34,8 +34,9 @@ func (n *Node) Peek(ctx context.Context, cmds []redis.Cmder) (Peeked, error) {
 	}
 }
 
-// uncheckedConnections counts those that a request may reuse although they are closed or retired.
-// go-redis checks for that on all systems except Windows. A whole cluster's idle connections may be to other servers.
+// uncheckedConnections counts the idle connections that a request may get although they are closed or retired.
+// It is 0 except on Windows, where go-redis does not check for that. It is also 0 for a whole cluster, whose idle
+// connections may lead to other servers.
 func (n *Node) uncheckedConnections() uint32 {
 	if runtime.GOOS != "windows" || n.topology == Cluster {
 		return 0
@@ -66,7 +67,7 @@ func (n *Node) CheckNoTouch(ctx context.Context) NoTouch {
 		return NoTouchInCluster
 	}
 	if n.noTouch.get() == NoTouchUnknown {
-		_ = n.Ping(ctx) // only for the handshake
+		_ = n.Ping(ctx) // the PING opens a connection, whose HELLO shows the version
 	}
 	if n.noTouch.get() == noTouchUntried {
 		_, _ = n.sendWithNoTouch(ctx, nil) // a failure leaves it untried
@@ -78,7 +79,8 @@ func (n *Node) CheckNoTouch(ctx context.Context) NoTouch {
 	return state
 }
 
-// mayUseNoTouch is false for a server of a cluster whatever its HELLO says, and without a [handshakeHook].
+// mayUseNoTouch is false for a server of a cluster, whatever its HELLO says. It is also false for a node without a
+// [handshakeHook], whose state stays unknown.
 func (n *Node) mayUseNoTouch() bool { return n.whole == nil && n.noTouch.isAllowed() }
 
 func isWriteOrScript(cmd redis.Cmder) bool {
@@ -86,7 +88,8 @@ func isWriteOrScript(cmd redis.Cmder) bool {
 	return name == "eval" || name == "evalsha" || onlyReads(cmd) != nil
 }
 
-// mayTouch reports whether a command may reset an idle time. Most polls have none, and need no further commands.
+// mayTouch reports whether a command may reset an idle time. Most polls have no such command, and so need no CLIENT
+// NO-TOUCH.
 func mayTouch(cmd redis.Cmder) bool {
 	switch cmd.Name() {
 	case "pttl", "object", "type", "exists", "scan", "dbsize",
@@ -103,7 +106,8 @@ func (n *Node) sendPlain(ctx context.Context, cmds []redis.Cmder) (Peeked, error
 	return Peeked{Commands: len(cmds)}, err
 }
 
-// sendWithNoTouch ends the mode with the pipeline, since releases use the same connections.
+// sendWithNoTouch sends reads between CLIENT NO-TOUCH ON and OFF. The mode ends with the pipeline, since releases use
+// the same connections.
 func (n *Node) sendWithNoTouch(ctx context.Context, reads []redis.Cmder) (Peeked, error) {
 	support := n.noTouch
 	if support.hasBeenTried.Swap(true) {
@@ -127,7 +131,8 @@ func (n *Node) sendWithNoTouch(ctx context.Context, reads []redis.Cmder) (Peeked
 	case inSetup:
 		return peeked, err
 	case on.Err() == nil && isOffRejected:
-		// A long script or a change of the ACL came in between, so a connection is still in the mode.
+		// A long script or a change of the ACL made the server reject OFF. A connection is still in the mode, so all
+		// current connections are retired.
 		n.endpoint.demotion.generation.Add(1)
 	case ClosedByPeer(err) && support.get() != NoTouchAccepted: // as a proxy does on a command that it does not know
 		support.advance(NoTouchRemoved)
@@ -149,7 +154,7 @@ func (n *Node) sendWithNoTouch(ctx context.Context, reads []redis.Cmder) (Peeked
 	return peeked, nil
 }
 
-// noTouchAfter is what the reply to CLIENT NO-TOUCH shows.
+// noTouchAfter returns the state that the reply to CLIENT NO-TOUCH shows.
 func noTouchAfter(reply error) NoTouch {
 	switch Classify(reply) {
 	case OK:
@@ -162,8 +167,10 @@ func noTouchAfter(reply error) NoTouch {
 	return NoTouchUnknown
 }
 
-// Existing returns those of the keys that exist, and the first error. The other keys may have been read in spite of it.
-// It uses PTTL, which every role has, since a read would reset the idle time that shows a lock's age.
+// Existing returns those of the keys that exist, and the first error. The result is valid for the keys that had no
+// error.
+// It uses PTTL, which all of dlock's ACL roles allow. A read of the value would reset the idle time, which shows a
+// lock's age.
 func (n *Node) Existing(ctx context.Context, keys ...string) (found []string, firstErr error) {
 	const missing = -2
 	pipeline := n.Client().Pipeline()

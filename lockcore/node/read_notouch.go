@@ -19,19 +19,20 @@ import (
 // NoTouch says whether [Node.Peek] uses CLIENT NO-TOUCH on a server, or why not.
 type NoTouch int32
 
-// A node's state only moves down this list. The connection that has ruled the command out may still be in the pool.
+// A node's state only moves down this list. It never returns to an earlier one, since the connection that has ruled out
+// CLIENT NO-TOUCH may still be in the pool.
 const (
 	NoTouchUnknown       NoTouch = iota // the server has not replied
 	noTouchUntried                      // the server is safe, and has not replied to the command yet
 	NoTouchAccepted                     // reads keep idle times
-	NoTouchDenied                       // by an ACL
-	NoTouchRemoved                      // by the server or a proxy
+	NoTouchDenied                       // an ACL denies the command
+	NoTouchRemoved                      // the server or a proxy lacks the command
 	NoTouchUnsafeVersion                // the version lacks the command, may crash, or is unknown
 	NoTouchInCluster                    // the server is in cluster mode
 )
 
-// noTouchOf judges a reply to HELLO. INFO would not do: it needs a permission, and the next connection may reach
-// another server.
+// noTouchOf decides from a reply to HELLO whether the mode is safe. INFO is not used, since it needs a permission, and
+// the next connection may reach another server.
 func noTouchOf(hello map[string]any) NoTouch {
 	switch {
 	case hello["mode"] == "cluster":
@@ -95,8 +96,9 @@ func (s *noTouchSupport) isAllowed() bool {
 	return state == noTouchUntried || state == NoTouchAccepted
 }
 
-// MarshalBinary gives the argument that turns the mode on. go-redis calls it while it writes the command, and so
-// after the HELLO of a connection that it has made for this very pipeline.
+// MarshalBinary returns the argument of CLIENT NO-TOUCH: "on" only if the mode is still allowed. go-redis calls it
+// while it writes the command. The decision thus includes the HELLO of a connection that was opened for this very
+// pipeline.
 func (s *noTouchSupport) MarshalBinary() ([]byte, error) {
 	if s.isAllowed() {
 		return []byte("on"), nil
@@ -104,7 +106,8 @@ func (s *noTouchSupport) MarshalBinary() ([]byte, error) {
 	return []byte("off"), nil
 }
 
-// handshakeHook judges each new connection of a node. It is no [relay], which would allocate for each command.
+// handshakeHook checks on each new connection of a node whether CLIENT NO-TOUCH is safe. It is not a [relay], since
+// that would allocate for each command.
 type handshakeHook struct{ node *Node }
 
 func (handshakeHook) DialHook(next redis.DialHook) redis.DialHook { return next }
@@ -116,7 +119,7 @@ func (handshakeHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.P
 func (h handshakeHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		err := next(ctx, cmd)
-		hello, isTyped := cmd.(*redis.MapStringInterfaceCmd) // as in the handshake, and unlike our own HELLO
+		hello, isTyped := cmd.(*redis.MapStringInterfaceCmd) // only go-redis's own HELLO has this type
 		switch {
 		case err == nil && cmd.Name() == "auth": // it follows only a HELLO that has failed
 			h.node.noTouch.advance(NoTouchUnsafeVersion)
@@ -130,8 +133,9 @@ func (h handshakeHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	}
 }
 
-// connectsWithoutHello reports whether go-redis uses a connection whose HELLO has failed. After a wrong password
-// that depends on AUTH. An expired password or a full server must not end the mode for the rest of the process.
+// connectsWithoutHello reports whether go-redis goes on to use a connection whose HELLO has failed. It is false for a
+// full server and for a wrong password, after which AUTH decides. Those failures are temporary, and must not turn
+// CLIENT NO-TOUCH off for the rest of the process.
 func connectsWithoutHello(err error) bool {
 	_, isFatal := errors.AsType[*StageError](helloFailure(err))
 	return !isFatal && !redis.HasErrorPrefix(err, "WRONGPASS")

@@ -71,7 +71,7 @@ func TestIdleTLSConnectionsAreNotUsed(t *testing.T) {
 					return strings.Count(admin.ClientList(t.Context()).Val(), "\n") == 1
 				})
 			})
-			// By the end of a new handshake, the TLS front has passed that on.
+			// By the end of a new handshake, the TLS proxy has closed its side of those connections too.
 			_ = openPatient(t, m.URL, node.Options{TLSConfig: m.TLS}).Ping(t.Context())
 		}
 	}

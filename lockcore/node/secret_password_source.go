@@ -13,13 +13,14 @@ import (
 type PasswordSource interface {
 	// Password is called for each new connection. Its error is shown as it is.
 	Password(ctx context.Context) (string, error)
-	// Refused is called when a server does not let us in.
+	// Refused is called when a server rejects the login.
 	Refused()
 	// Secrets hides the passwords that were given out. It is called often.
 	Secrets() Secrets
 }
 
-// credentials is how go-redis asks the target's source, nil if there is none.
+// credentials returns the function with which go-redis gets the user and password from the target's [PasswordSource].
+// It returns nil if the target has no source.
 func (t target) credentials() func(context.Context) (string, string, error) {
 	if t.source == nil {
 		return nil
@@ -33,8 +34,9 @@ func (t target) credentials() func(context.Context) (string, string, error) {
 	}
 }
 
-// sentinelLogin logs in to sentinels before next runs. The failover client of go-redis
-// takes only a fixed password for them, and tells them from the master only by its name.
+// sentinelLogin returns an OnConnect function that logs in to a sentinel, and then calls next. It is needed because the
+// failover client of go-redis takes only a fixed password for sentinels. Only a connection's name shows whether it
+// leads to a sentinel or to the primary.
 //
 // As a method of Options, it would make each package that uses Options compile the wrappers of redis.Client.
 func sentinelLogin(
@@ -47,13 +49,13 @@ func sentinelLogin(
 		password, err := source.Password(ctx)
 		switch {
 		case err != nil:
-			return fmt.Errorf("%w", &StageError{Password, err}) // go-redis takes one layer away
+			return fmt.Errorf("%w", &StageError{Password, err}) // wrapped, since go-redis unwraps the error once
 		case username == "":
 			err = cn.Auth(ctx, password).Err()
 		default:
 			err = cn.AuthACL(ctx, username, password).Err()
 		}
-		// A sentinel that has no password takes any with HELLO, so it must do here too.
+		// A sentinel without a password accepts any password in HELLO, but not in AUTH. That error is ignored here.
 		if err != nil && !strings.Contains(err.Error(), "without any password configured") {
 			return fmt.Errorf("%w", redaction{source.Secrets(), source}.seen(&StageError{Auth, err}))
 		}

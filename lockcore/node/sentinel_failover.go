@@ -29,9 +29,10 @@ type sentinelView struct {
 	peers              []string
 }
 
-// FailingOver reports whether the primary is being replaced. Only the leader of a failover says so, so all
-// sentinels are asked: those of the URL, and the others that they name. A failover counts until a
-// sentinel of the URL knows its result. A sentinel that fails or denies the command counts as no.
+// FailingOver reports whether the primary is being replaced. Only the sentinel that leads a failover says so. All
+// sentinels are therefore queried: those in the URL, and the others that they name.
+// A failover counts until a sentinel in the URL knows its result. A sentinel that fails or denies the command is
+// ignored.
 func (n *Node) FailingOver(ctx context.Context) bool {
 	if n.topology != Sentinel || n.borrowed {
 		return false

@@ -13,9 +13,10 @@ const (
 	runIDPause    = 20 * time.Millisecond
 )
 
-// FormerPrimaryInfo returns the INFO of the replica that the sentinels know by the run ID of an earlier primary.
-// No other replica gets the login. The result is "" if there is none, if it does not reply, and for a node
-// that is borrowed or has no sentinels.
+// FormerPrimaryInfo returns the INFO of an earlier primary that is now a replica. The sentinels identify it by its run
+// ID, and no other replica is sent the credentials.
+// The result is "" if there is no such replica or it does not reply. It is also "" for a node that is borrowed or has
+// no sentinels.
 func (n *Node) FormerPrimaryInfo(ctx context.Context, run string) string {
 	if n.topology != Sentinel || n.borrowed || run == "" {
 		return ""
@@ -32,7 +33,8 @@ func (n *Node) FormerPrimaryInfo(ctx context.Context, run string) string {
 	}
 }
 
-// replicaWithRun asks the sentinels. mayLearn reports that one has yet to identify a server.
+// replicaWithRun queries the sentinels for the address of the replica with a run ID. mayLearn says that a sentinel does
+// not know some replica's run ID yet, so a later query may succeed.
 func (n *Node) replicaWithRun(ctx context.Context, run string) (addr string, mayLearn bool) {
 	answers := n.askEachSentinel(ctx, "replicas")
 	for range n.target.addrs {

@@ -12,7 +12,7 @@ import (
 
 // This file reads URLs as other tools write them.
 
-// unquote takes spaces and quotes from around a text: docker --env-file keeps both.
+// unquote removes spaces and quotes around a text, since docker --env-file keeps both.
 func unquote(s string) string {
 	s = strings.TrimSpace(s)
 	startsWithQuote := len(s) >= 2 && (s[0] == '"' || s[0] == '\'')
@@ -26,7 +26,7 @@ var (
 	hostAndPort = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^([\w.-]+|\[[0-9A-Fa-f:.]+\]):\d+(/\d+)?$`)
 	})
-	// nextURL finds what stands between two URLs. A password has no "://" in it.
+	// nextURL matches the separator before another URL, and that URL's scheme. A password never contains "://".
 	nextURL = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(\s*[,;]\s*|\s+)["']?[A-Za-z+-]+://`) })
 	schemes = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^(?:redis|valkey)(s?)(?:[+-](cluster|sentinel|socket|unix))?$`)
@@ -52,8 +52,8 @@ func Split(list string) []string {
 	return append(urls, splitAfterURL(list[from:])...)
 }
 
-// apart parts a URL from the words without a scheme that follow. A space may also stand in a
-// password, a query or a list of hosts, and then nothing is parted.
+// splitAfterURL splits a URL from the addresses without a scheme that follow it after spaces. It does not split if a
+// space may belong to the URL's password, query or list of hosts.
 func splitAfterURL(text string) []string {
 	text = unquote(text)
 	words := strings.Fields(strings.ReplaceAll(text, " ;", ";"))
@@ -73,7 +73,7 @@ func splitAfterURL(text string) []string {
 	return words
 }
 
-// withScheme returns a URL without what is around it, and host:port as a URL.
+// withScheme returns a URL without surrounding spaces and quotes. It turns a bare host:port into a redis:// URL.
 func withScheme(raw string) (string, error) {
 	raw = unquote(raw)
 	entries := strings.Split(strings.ReplaceAll(raw, ";", ","), ",")
@@ -112,14 +112,14 @@ func readScheme(scheme string) (kind string, encrypted bool, err error) {
 	return parts[2], parts[1] == "s", nil
 }
 
-// parameters is what stands after the '?' of a URL.
+// parameters has the settings from a URL's query.
 type parameters struct {
 	databases           []string
 	master              string
 	encrypted, insecure bool
 }
 
-// tunings are parameters that tune another client and say nothing of the server.
+// tunings lists the parameters that only tune another client. They say nothing about the server, and are ignored.
 const tunings = `protocol timeout dial_timeout read_timeout write_timeout
 	socket_timeout socket_connect_timeout socket_keepalive retry_on_timeout health_check_interval
 	max_retries pool_size max_connections decode_responses encoding
@@ -142,7 +142,7 @@ var unsupportedSwitches = map[string]string{
 	"sentinel_auth_empty_password": "give any password for a user with nopass",
 }
 
-// elsewhere says where dlock takes what other clients take from a parameter.
+// parameterAlternatives says, for some parameters of other clients, what to use with dlock instead.
 var parameterAlternatives = map[string]string{
 	"password": "redis://:password@host", "username": "redis://user:password@host", "addr": "redis+cluster://h1,h2,h3",
 	"ssl_ca_certs": "--cacert", "ssl_certfile": "--cert", "ssl_keyfile": "--key", "ssl_check_hostname": "--sni",
@@ -160,7 +160,7 @@ func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 		return p, errUnknownParameter
 	}
 
-	verifyParameter := "" // the one that has set p.insecure
+	verifyParameter := "" // the name of the parameter that has set p.insecure
 	for _, key := range slices.Sorted(maps.Keys(query)) {
 		name := strings.ToLower(key)
 		value := query.Get(key)

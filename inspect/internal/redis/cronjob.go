@@ -13,9 +13,11 @@ import (
 	"dlock/inspect/store"
 )
 
-// The search for isolated keys (see [dialect.Libraries.IsIsolated]) runs once per node, at the end of
-// the first pass: only then is it known which names have no siblings. It queries the type and TTL of
-// maxIsolatedChecks keys, and reads maxIsolatedReads. As many of the [namedSiblings] may be read later.
+// A cron job's lock has no lock word, but is isolated: few other keys have similar names. See
+// [dialect.Libraries.IsIsolated]. The search for such keys runs once per node at the end of the first pass, when all
+// names are known.
+// It queries the type and TTL of up to maxIsolatedChecks keys, and reads up to maxIsolatedReads of them. The same limit
+// applies to the later reads of [namedSiblings].
 const maxIsolatedChecks, maxIsolatedReads = 500, 20
 
 // findIsolated returns the isolated keys among the names of the pass that is ending.
@@ -30,7 +32,7 @@ func (srv *server) findIsolated(ctx context.Context, c *cost, s *scanState) ([]s
 	return srv.readIsolated(ctx, c, s, names)
 }
 
-// worthReading leaves out the keys that are listed anyway, and those whose type or TTL does not fit.
+// worthReading returns the names that may be a job's lock by their type and TTL, without those that are listed anyway.
 func (srv *server) worthReading(
 	ctx context.Context, c *cost, s *scanState, names []string, ttlLimit func(name string) time.Duration,
 ) ([]string, error) {
@@ -62,7 +64,7 @@ func (srv *server) readIsolated(ctx context.Context, c *cost, s *scanState, name
 		}
 		srv.of.isolated.Store(a.Key, true)
 		found = append(found, a.Key)
-		_, wasRead := s.filter.samples[a.Key] // the first sample has the idle time
+		_, wasRead := s.filter.samples[a.Key] // an earlier read is kept, since only it has the idle time
 		if !wasRead {
 			s.filter.samples[a.Key] = a.Sample
 		}
@@ -70,16 +72,17 @@ func (srv *server) readIsolated(ctx context.Context, c *cost, s *scanState, name
 	return found, nil
 }
 
-// keepFirstRead takes the filter's read of a key that the search for isolated keys may yet list, on any node.
-// Only that read has the idle time. The filter's limits bound their number. Like the search by forms it is for a
-// person, since ages decide the order of what a script reads.
+// keepFirstRead keeps the [keyFilter]'s read of a key that any node's search for isolated keys may still list. Only
+// this first read has the key's idle time. The filter's limits bound the number of such reads.
+// It applies only together with spot checks, since an added age would change the order of the locks that a script gets.
 func (srv *server) keepFirstRead(s *scanState, key string, sample evidence.Sample) {
 	if s.forms.isEnabled && s.siblings != nil && srv.mayBeJobLock(key, &sample) {
 		srv.firstReads.Store(key, sample)
 	}
 }
 
-// attachFirstReads makes those reads the previous samples of some keys, once.
+// attachFirstReads sets the reads that [server.keepFirstRead] has kept as the previous samples of their keys. Each read
+// is used once.
 func (srv *server) attachFirstReads(about []store.Question, applies func(key string) bool) {
 	for n := range about {
 		q := &about[n]
@@ -104,7 +107,7 @@ func (srv *server) mayBeJobLock(key string, s *evidence.Sample) bool {
 }
 
 // longLivedStrings returns the strings that do not expire soon. Those without a TTL come last, since most are data.
-// Neither command reads a value or resets the idle time.
+// Neither TYPE nor PTTL reads a value or resets the idle time.
 func (srv *server) longLivedStrings(
 	ctx context.Context, c *cost, names []string, ttlLimit func(name string) time.Duration,
 ) ([]string, error) {

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// More names than maxSiblings that differ in one word are records, such as cart:alice and cart:bob.
-	// All names of a single word differ in that way, so they have a higher limit.
+	// Siblings are names that differ in one word, such as cart:alice and cart:bob. More than maxSiblings of them are
+	// taken for data. All one-word names are siblings of each other, so they have the higher limit maxSingleWords.
 	maxSiblings, maxSingleWords = 5, 100
 	// These bound the memory in a keyspace of unrelated names.
 	maxRareNames, maxNamePatterns = 10_000, 200_000
@@ -60,7 +60,8 @@ func (s *siblingCounter) add(name string, of *dialect.Libraries) {
 	}
 }
 
-// rareNames has the hinted names first. They are sorted, so that each run and each node picks the same.
+// rareNames returns the names that have few siblings, those with a word such as job first. They are sorted, so that
+// each run and each node picks the same.
 func (s *siblingCounter) rareNames() []string {
 	slices.Sort(s.hinted)
 	slices.Sort(s.others)

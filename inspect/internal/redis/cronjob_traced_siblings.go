@@ -8,16 +8,16 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// namedSiblings keeps the names without an ID until a trace shows that clients use their siblings as
-// locks. Such a key is isolated too, even if its prefix suggests data, as that of every Laravel lock
-// does.
+// namedSiblings keeps the names that have no ID, by prefix. A trace may later show that clients use other keys under
+// the same prefix (their siblings) as locks. The kept keys then count as isolated, even if the prefix suggests data, as
+// Laravel's cache prefix does.
 type namedSiblings struct {
 	byPrefix map[string][]string // by [dialect.SiblingPrefix]
-	taken    int                 // names that were due, maxIsolatedReads at most
+	taken    int                 // how many names takeDue has returned, at most maxIsolatedReads
 }
 
-// maxNamedSiblings is how many keys of one prefix may exist at a time. Locks with short holds are few;
-// more are records.
+// maxNamedSiblings is the most keys under one prefix that may still be locks. Few locks with short holds exist at one
+// time, so more keys are taken for data.
 const maxNamedSiblings = 10
 
 func (s *namedSiblings) add(name string) {
@@ -48,8 +48,8 @@ func (s *namedSiblings) takeDue(of *dialect.Libraries) (due []string) {
 	return due
 }
 
-// findNamedSiblings adds to found the keys that store a random token, and by the TTL of their siblings
-// have done so for a minute.
+// findNamedSiblings adds to found the kept keys that look like locks and are at least a minute old. A key's age is
+// estimated from how far its TTL is below the usual TTL of its siblings.
 func (srv *server) findNamedSiblings(ctx context.Context, c *cost, s *scanState, found []string) ([]string, error) {
 	due := s.named.takeDue(&srv.of.libraries)
 	if len(due) == 0 {

@@ -8,7 +8,8 @@ import (
 	"dlock/lockcore/node"
 )
 
-// endpoint is the deployment of a single server, until that turns out to be part of a cluster.
+// endpoint is the deployment behind the URL of a single server. If that server turns out to be a shard, the endpoint
+// switches to the whole cluster.
 type endpoint struct {
 	single  *deployment
 	cluster atomic.Pointer[deployment]
@@ -26,7 +27,8 @@ func (e *endpoint) current() *deployment {
 func (e *endpoint) Layout() *store.Layout          { return e.current().Layout() }
 func (e *endpoint) Trouble() (names, why []string) { return e.current().Trouble() }
 
-// undecided reports whether the server may be a shard. If it was down at first, INFO shows that later.
+// undecided reports whether a lookup must check if the server is a shard. That is so before the first lookup, and again
+// if INFO later shows cluster mode, as for a server that was down at first.
 func (e *endpoint) undecided() bool {
 	return e.cluster.Load() == nil && (!e.queried.Load() || e.single.layout.servers[0].known().Cluster)
 }
@@ -48,7 +50,7 @@ func (e *endpoint) LookUp(ctx context.Context, healthy []string) (changed bool) 
 		return false
 	}
 	d := newDeployment([]*node.Node{whole}, e.single.options)
-	d.isolated = e.single.isolated // a running inspection keeps the libraries of the first layout
+	d.isolated = e.single.isolated // shared, since a running inspection still uses the first deployment's libraries
 	d.LookUp(ctx, nil)
 	e.single.superseded.Store(true)
 	return e.cluster.CompareAndSwap(nil, d)

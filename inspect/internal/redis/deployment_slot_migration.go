@@ -12,13 +12,13 @@ import (
 	"dlock/lockcore/node"
 )
 
-// Departed returns those of some cluster slots that this server has given away or is migrating,
-// each with the address of its destination, or "" if that is unknown. Only the server itself
-// knows this in time: the slot map shows no open migration, and other servers learn of a
+// Departed returns which of the given slots this server has given away or is migrating. Each has the address of its
+// destination, or "" if that is unknown.
+// Only the server itself knows this in time. The slot map shows no open migration, and other servers learn of a
 // finished one later.
 //
-// The server's redirects name the destinations. CLUSTER NODES, if permitted, saves the queries for the
-// slots that stay.
+// Each slot is queried with PTTL, whose redirect names the destination. If CLUSTER NODES is permitted, the slots that
+// it shows to stay are not queried.
 func (srv *server) Departed(ctx context.Context, slots []int) (map[int]string, error) {
 	c := &cost{answered: true}
 	departed := make(map[int]string)
@@ -95,8 +95,8 @@ func readStayingSlots(nodes *redis.Cmd) []bool {
 	return nil
 }
 
-// keyInSlot names a key that does not exist, and that an ACL for the lock prefix permits. Under
-// a prefix with a hash tag of its own, all such keys are in one slot, so the prefix is left out.
+// keyInSlot returns the name of a missing key in a slot. The name has the lock prefix, so that an ACL for that prefix
+// permits it. A prefix with its own hash tag would decide the slot, and is then left out.
 func (srv *server) keyInSlot(slot int) string {
 	key := "{" + strconv.Itoa(int(slotTags()[slot])) + "}:dlock-slot-check"
 	if node.Slot(srv.Prefix+key) == slot {

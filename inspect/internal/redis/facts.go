@@ -28,8 +28,8 @@ const (
 // minClockJump is the smallest step of a server's clock that is reported.
 const minClockJump = 100 * time.Millisecond
 
-// clockJump returns how far a server's clock was stepped between two readings. It compares with the
-// local monotonic and wall clocks and takes the smaller result, since the local clock may have been
+// clockJump returns how far a server's clock was stepped between two readings. It compares the server's clock with both
+// the local monotonic clock and the local wall clock. The smaller result counts, since the local clock may have been
 // stepped, or this machine suspended.
 func clockJump(before, after evidence.ClockReading) (time.Duration, bool) {
 	if !before.Known || !after.Known {
@@ -49,7 +49,8 @@ func clockJump(before, after evidence.ClockReading) (time.Duration, bool) {
 	return jump, jump.Abs() > minClockJump+before.Slack+after.Slack+elapsed.Abs()/1000
 }
 
-// withMonotonic restores the reading of a recent time that [store.Now] drops after a sleep, and that clockJump needs.
+// withMonotonic returns a recent time with a reading of the monotonic clock, which clockJump needs. [store.Now] drops
+// that reading after the machine has slept.
 func withMonotonic(t time.Time) time.Time {
 	now := time.Now()
 	return now.Add(t.Sub(now))
@@ -74,7 +75,8 @@ func (srv *server) lastConnect() time.Time {
 func (srv *server) refreshFacts(ctx context.Context, c *cost) error {
 	reconnected := srv.reconnected()
 	f := srv.known()
-	// A quarantine that has ended unnoticed would look like a lost quorum when the next node restarts.
+	// A quarantined node's facts are read in each poll. If its quarantine ended unnoticed, the next restart of another
+	// node would look like a lost quorum.
 	hasOldMarker := f.Marker.Run != "" && f.RunID != "" && f.Marker.Run != f.RunID
 	quarantined := !f.Marker.Until.IsZero() || hasOldMarker
 	// A state that hides keys or blocks writes is polled until it ends.
@@ -125,7 +127,8 @@ func (srv *server) readFacts(ctx context.Context, c *cost) error {
 	}, "time")
 	ask("ROLE", func(reply any) { f.Role, f.Master, f.Behind = readRole(reply) }, "role")
 
-	// The marker of a single server is read only if it can matter, see completeFacts.
+	// The marker is the key by which the lock core detects a restart. On a single server it is read only if a
+	// quarantine is possible, see completeFacts.
 	f.Marker = (evidence.Marker{})
 	if srv.of.topology == evidence.Redlock {
 		key := lockcore.NodeKey(srv.Prefix)
@@ -220,7 +223,8 @@ func clearSettings(f *evidence.Facts) {
 	f.OpenSlots = nil
 }
 
-// completeFacts sends the queries that depend on the first replies. settings says that those included CONFIG GET.
+// completeFacts sends the queries that depend on the first replies. settings says that the first round trip included
+// CONFIG GET.
 func (srv *server) completeFacts(ctx context.Context, c *cost, f *evidence.Facts, settings bool) {
 	if settings && !f.MaxMemory.Known && f.Eviction != "" {
 		f.MaxMemorySetting = srv.readMaxMemory(ctx, c)
@@ -231,7 +235,8 @@ func (srv *server) completeFacts(ctx context.Context, c *cost, f *evidence.Facts
 		f.Marker.Obstacle = (*evidence.Obstacle)(lockcore.ParseObstacle(obstacle))
 	}
 	if srv.mayBeQuarantinedAlone(f) {
-		// Only a running quarantine counts: an outdated marker costs the next client nothing, or starts one.
+		// Only a running quarantine is reported. A marker from an earlier run does not show whether the next client
+		// starts one.
 		m := readMarker(srv.readOwnKey(ctx, c, lockcore.SingleMarkerKey(srv.Prefix)))
 		if m.Run == f.RunID && f.Clock.Known && m.Until.After(f.Clock.Server) {
 			f.Marker = m
@@ -246,7 +251,8 @@ func (srv *server) completeFacts(ctx context.Context, c *cost, f *evidence.Facts
 // quarantinedUptime is above the longest quarantine of a single server, and leaves its clients time to reconnect.
 const quarantinedUptime = 2 * time.Minute
 
-// mayBeQuarantinedAlone saves most single servers a round trip.
+// mayBeQuarantinedAlone reports whether a server without Redlock peers may be in quarantine, after a restart or a
+// promotion. It is false for most servers, which saves the round trip that reads the marker.
 func (srv *server) mayBeQuarantinedAlone(f *evidence.Facts) bool {
 	isAlone := srv.of.topology == evidence.Single || srv.of.topology == evidence.Sentinel
 	isYoung := f.Uptime.Known && f.Uptime.Value < quarantinedUptime
@@ -255,7 +261,8 @@ func (srv *server) mayBeQuarantinedAlone(f *evidence.Facts) bool {
 	return isAlone && mayRead && !isUnused && (isYoung || f.Promoted)
 }
 
-// dateChanges gives the facts f their time, and records what has happened to the server since the facts before.
+// dateChanges sets the time of the new facts f. It compares them with the previous facts, and records when evictions,
+// flushes, clock jumps and similar events were seen.
 func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
 	f.At = received
 	f.Marker.Appeared = before.Marker.Appeared
@@ -265,7 +272,7 @@ func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
 	if before.Marker.Missing && f.Marker.There {
 		f.Marker.Appeared = received
 	}
-	isSibling := f.IsSiblingOf(before) // it has its own counters and clock
+	isSibling := f.IsSiblingOf(before) // another replica has its own counters and clock
 	countsEvictions := before.Evicted.Known && f.Evicted.Known && !isSibling
 	if countsEvictions && f.Evicted.Value != before.Evicted.Value && f.Evicted.Value > 0 {
 		f.EvictedAt = received // a lower count follows a reset of the statistics
@@ -287,14 +294,16 @@ func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
 	}
 }
 
-// lacksACommand parses the reply to COMMAND INFO. The services that remove COMMAND remove MONITOR too.
+// lacksACommand reports whether the reply to COMMAND INFO shows a missing command. A rejection counts too, since the
+// managed services that remove COMMAND also remove MONITOR.
 func lacksACommand(info *redis.Cmd) bool {
 	commands, err := info.Slice()
 	return slices.Contains(commands, nil) || node.Classify(err) == node.Refused
 }
 
-// mayHaveLost reports whether a key lost its value on a server that can evict keys or counts flushes. Only
-// a fresh INFO tells that from a release. A new key counts too, or an earlier flush would be taken for its end.
+// mayHaveLost reports whether a key has lost its value on a server that can evict keys or that counts flushes. Only a
+// fresh INFO tells an eviction or a flush from a release.
+// A newly found key needs a fresh INFO too. Otherwise a flush from before its time could later be taken for its end.
 func (srv *server) mayHaveLost(answers []store.Question, scanned bool) bool {
 	f := srv.known()
 	evicts := f.Evicted.Known && f.Eviction != "noeviction" && f.MaxMemory.Value != 0
@@ -305,8 +314,8 @@ func (srv *server) mayHaveLost(answers []store.Question, scanned bool) bool {
 	})
 }
 
-// flushedBetween reports whether a database was flushed between two readings. The count of FLUSHDB covers
-// all databases, so this one must have lost most keys, or be the only one and too small to show that.
+// flushedBetween reports whether a database was flushed between two readings. The server's count of FLUSHDB covers all
+// databases. It applies to this one if most of its keys are gone, or if it is the only database and has very few keys.
 func flushedBetween(before, after *evidence.Facts, db int) bool {
 	const fewKeys = 10
 	var keys [2]int64
@@ -328,9 +337,9 @@ func flushedBetween(before, after *evidence.Facts, db int) bool {
 	return counted && flushed
 }
 
-// mayHaveExpired reports whether a key was deleted or rewritten when its TTL was about to run out.
-// Only a fresh expired_keys tells a late release or renewal from an expiry, and only on a server
-// that has not been expiring keys all along.
+// mayHaveExpired reports whether a key was deleted or rewritten when its TTL was about to run out. A fresh count of
+// expired_keys then tells an expiry from a late release or renewal. That works only if no other keys have been
+// expiring.
 func (srv *server) mayHaveExpired(answers []store.Question) bool {
 	f := srv.known()
 	for i := 0; f.Expired.Known && i < len(answers); i++ {
@@ -354,6 +363,7 @@ func (srv *server) failedOverSince(t time.Time) bool {
 	return f.FailedOver && f.Replaced.After(t)
 }
 
+// known returns the server's facts as they were last read.
 func (srv *server) known() evidence.Facts {
 	srv.mu.Lock()
 	defer srv.mu.Unlock()

@@ -11,10 +11,10 @@ import (
 	"dlock/lockcore/node"
 )
 
-// MONITOR does not show a command that the server rejects, so only INFO has a sign of a release that was denied.
-// It counts errors by command and by code, and does not link the two.
+// MONITOR does not show a command that the server rejects, so only INFO can show that a release was denied. INFO counts
+// errors by command and by error code, but does not say which command had which code.
 
-// maxErrorCodes is the server's own limit.
+// maxErrorCodes is how many different error codes a server counts at most.
 const maxErrorCodes = 128
 
 // unlockingCommands can release or renew a lock.
@@ -22,7 +22,7 @@ var unlockingCommands = []string{
 	"EVAL", "EVALSHA", "FCALL", "EXEC", "DEL", "UNLINK", "GETDEL", "DELEX", "DELIFEQ", "EXPIRE", "PEXPIRE",
 }
 
-// countsByName counts errors by one property. A nil one is empty.
+// countsByName counts errors by their command or by their code. A nil map is empty.
 type countsByName map[string]int64
 
 func (c *countsByName) add(name string, n int64) {
@@ -36,7 +36,7 @@ func (c *countsByName) add(name string, n int64) {
 	(*c)[name] += n
 }
 
-// beyond returns the counts that exceed those of the others together, by how much they do.
+// beyond subtracts the other counts from c, and returns the results that are above zero.
 func (c countsByName) beyond(others ...countsByName) (rest countsByName) {
 	for name, n := range c {
 		for _, other := range others {
@@ -67,14 +67,14 @@ func readErrorTotals(info, commandStats string) (totals errorTotals, known bool)
 	return totals, strings.Contains(info, "# Errorstats") && strings.Contains(commandStats, "cmdstat_")
 }
 
-// errorLog separates the errors of a server's other clients from those of a server.
+// errorLog separates the errors that a server has sent to other clients from those that it has sent to dlock.
 type errorLog struct {
-	// runID and first are of the reading from which the errors count. own has the server's since then.
+	// Errors count from the reading of INFO that had runID and the totals first. own has dlock's errors since then.
 	runID      string
 	first, own errorTotals
 }
 
-// countOwn takes the replies of one round trip.
+// countOwn adds the error replies of one round trip to dlock's own errors.
 func (e *errorLog) countOwn(cmds []redis.Cmder) {
 	for _, cmd := range cmds {
 		reply, isReply := errors.AsType[redis.Error](cmd.Err())
@@ -87,11 +87,12 @@ func (e *errorLog) countOwn(cmds []redis.Cmder) {
 	}
 }
 
-// update takes a reading of a server's totals, and returns [evidence.Facts.Errors].
+// update returns the errors of other clients since the first reading, or nil if there are none. After a restart or a
+// reset of the statistics, the totals in now become the first reading.
 func (e *errorLog) update(runID string, now errorTotals) *evidence.ErrorCounts {
 	wasReset := len(e.first.byCode.beyond(now.byCode)) > 0
 	if runID != e.runID || wasReset {
-		if e.runID != "" { // the first round trip asks for the settings after INFO, so those errors are not in it yet
+		if e.runID != "" { // dlock's first errors come after INFO in their round trip, so they are kept
 			e.own = errorTotals{}
 		}
 		e.runID = runID
@@ -100,7 +101,8 @@ func (e *errorLog) update(runID string, now errorTotals) *evidence.ErrorCounts {
 	}
 	byCommand := now.byCommand.beyond(e.first.byCommand, e.own.byCommand)
 	byCode := now.byCode.beyond(e.first.byCode, e.own.byCode)
-	// A server rejects the newer commands in the setup of each connection, and the server does not see those replies.
+	// An older server replies ERR to some commands that set up each connection. Those errors are dlock's, but countOwn
+	// does not see them.
 	if byCode.sum()-byCode["ERR"] >= byCommand.sum() {
 		delete(byCode, "ERR")
 	}

@@ -125,7 +125,7 @@ func countIn(value, name string) evidence.Maybe[int64] {
 	return evidence.Maybe[int64]{}
 }
 
-// readInfoField parses a field of INFO that needs no other field.
+// readInfoField parses one of the fields of INFO whose meaning does not depend on other fields.
 func readInfoField(f *evidence.Facts, name, value string) {
 	switch name {
 	case "redis_version":
@@ -216,9 +216,10 @@ func (l *lineage) read(name, value string) {
 	}
 }
 
-// wasReplica tells a promotion from a restart: from Redis 7 on, a primary also inherits an ID from its
-// own snapshot. If the statistics were reset, a backlog that starts before the current ID still shows
-// that the server was a replica.
+// wasReplica reports whether a primary was promoted, rather than restarted. An inherited replication ID is not enough:
+// from Redis 7 on, a primary also inherits one from its own snapshot.
+// The server must also have received data from a primary. If its statistics were reset, a backlog that starts before
+// the current ID still shows that.
 func (l *lineage) wasReplica() bool {
 	hasOlderBacklog := 0 < l.backlog && l.backlog < l.forked
 	return l.inherited != "" && (!l.neverSynced || hasOlderBacklog)

@@ -23,7 +23,7 @@ func ids(findings []judge.NodeFinding) []string {
 	return out
 }
 
-// voter is a server without anything to find.
+// voter returns the facts of a healthy server.
 func voter(name string, change ...func(*judge.ServerFacts)) judge.ServerFacts {
 	s := judge.ServerFacts{Name: name, Addr: "10.0.0." + name[1:] + ":6379", Answers: true, Facts: evidence.Facts{
 		Role: "master", Version: "7.2.4", RunID: "run-" + name, ReplID: "repl-" + name, Eviction: "noeviction",
@@ -107,8 +107,8 @@ func FuzzReadInfo(f *testing.F) {
 	})
 }
 
-// A server that fell silent was not started any earlier for that: it would seem to
-// have had locks that the others lost.
+// A server's start time must not move back while it is unreachable. It would then seem to have had locks that the other
+// servers lost.
 func TestASilentServerIsAsOldAsItWas(t *testing.T) {
 	srv := &server{facts: evidence.Facts{At: time.Now(), SetAt: time.Now(), Uptime: evidence.Known(time.Minute)}}
 	want := srv.known().Started()
@@ -155,7 +155,7 @@ func TestOpenSlotFindings(t *testing.T) {
 	}
 }
 
-// Servers may answer anything.
+// The parser must survive any reply from a server.
 func FuzzOpenSlots(f *testing.F) {
 	f.Add("a 1.2.3.4:5@6 myself,master - 0 0 1 connected 0-99 [5->-b]\nb :0@0 master - 0 0 1 connected [7-<-a] [-1->-x] [->-] [x]\n")
 	f.Fuzz(func(t *testing.T, text string) {

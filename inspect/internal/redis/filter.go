@@ -12,51 +12,52 @@ import (
 	"dlock/lockcore/node"
 )
 
-// These bound the misses of a pass: keys that are read and turn out to be data. Locks do not count.
+// These limit the misses of a pass: keys that are read and turn out to be data. Locks do not count.
 const (
-	// The first missesFree are allowed whatever their names. After that each family (names that differ
-	// only in IDs) gets missesOfFamily, so that a million sessions cannot crowd out a rare lock.
+	// The first missesFree misses are allowed whatever their names. After that, each family (names that differ only in
+	// IDs) is allowed missesOfFamily, so that a million sessions cannot crowd out a rare lock.
 	missesFree, missesOfFamily = 3000, 8
-	// maxMisses is the limit for each rank.
+	// maxMisses is the limit for all names of one [rank].
 	maxMisses = 10_000
-	// Of keys whose name and TTL do not suggest a lock, the first idleReadsFree are read, and then
-	// idleReadsOfFamily of each family, up to maxIdleReads in all.
+	// An idle read is one of a key whose name and TTL do not suggest a lock. A pass makes idleReadsFree of them
+	// whatever the names, then idleReadsOfFamily for each family, and maxIdleReads in all.
 	idleReadsFree, idleReadsOfFamily, maxIdleReads = 500, 2, 2000
 	// hitCredit is how many more misses a family is allowed for each lock found in it.
 	hitCredit = 8
-	// maxGroupReads bounds the reads of one group outside the globs, for a list that shows only a few of them.
+	// maxGroupReads bounds the reads of one group of keys that match no glob. It applies to a list for a person, which
+	// shows only a few keys of a group.
 	maxGroupReads = 1000
 	// dataAge is how long a key that was data is not read again.
 	dataAge = time.Minute
 )
 
-// keyFilter filters data keys out of a search among all keys, with a bounded number of reads. Package
-// dialect decides what a key is.
+// keyFilter separates locks from data among the keys whose names do not decide that, with a bounded number of reads.
+// Package dialect classifies each key that is read.
 type keyFilter struct {
-	locks, before *store.NameSet // of this pass and of the last
+	locks, before *store.NameSet // the locks of this pass, and those of the last pass
 	data          *store.NameSet
 	dataSince     time.Time
-	earlierData   *store.NameSet // what data was until then, or nil
-	skipped       *store.NameSet // like data, but never read
-	forbidden     *store.NameSet // like data, but named like locks and denied by the ACL
-	surplus       *store.NameSet // those in data that are possible locks beyond the bounds of [possibleLocks]
-	// readAsFollowed has the keys that were left out although their group was followed, so that another
-	// read is of no use.
+	earlierData   *store.NameSet // the set data before dataSince, or nil
+	skipped       *store.NameSet // keys that were left out because of their TTL, without a read
+	forbidden     *store.NameSet // keys that are named like locks, but denied by the ACL
+	surplus       *store.NameSet // keys in data that are possible locks, but exceed the bounds of [possibleLocks]
+	// readAsFollowed has the keys that were read while their group was followed, and still were no locks. Another read
+	// would be of no use.
 	readAsFollowed *store.NameSet
-	// samples are of the locks that were found last. A read resets the idle time, so the first sample
-	// must not be lost.
+	// samples has the reads of the locks that the filter has just found. A read resets the idle time, so this first
+	// sample must be passed on.
 	samples map[string]evidence.Sample
 
-	// Of this pass.
-	misses    map[uint64]int // by family and by wide group
+	// These fields are reset for each pass.
+	misses    map[uint64]int // the misses by family and by wide group, see [nameGroups]
 	missed    [ranks]int
 	idleReads int
 	idle      map[uint64]int // idleReads by family and by first word
-	unread    int            // names that were skipped because of these limits
+	unread    int            // names that were skipped because of the limits on misses and idle reads
 	denied    int            // names that are in forbidden
 	omitted   int            // names that are in surplus
-	reads     map[string]int // by group; nil unless maxGroupReads applies
-	capped    int            // names that were skipped because of that
+	reads     map[string]int // the reads by group; nil unless maxGroupReads applies
+	capped    int            // names that were skipped because of maxGroupReads or [otherLocks]
 }
 
 // begin resets the counts for a new pass.
@@ -105,7 +106,7 @@ type candidate struct {
 	rank          rank
 	firstOfFamily bool // it is the first of its family, and counts against its wide groups
 	followed      bool // its group is followed
-	passedOver    bool // earlier passes have not listed it, even if it existed
+	passedOver    bool // earlier passes would not have listed it, so it need not be new
 }
 
 // admit reports whether a key may be read, and if so counts it as a miss until it proves to be a lock.
@@ -145,7 +146,7 @@ func (s *keyFilter) admitInGroup(one *candidate) bool {
 	}
 	group := dialect.GroupOf(one.name)
 	if s.reads[group] >= maxGroupReads {
-		s.count(one, -1) // it is no miss
+		s.count(one, -1) // the key is not read, so it is no miss
 		s.capped++
 		return false
 	}
@@ -182,7 +183,7 @@ func (srv *server) filterKeys(ctx context.Context, c *cost, scan *scanState, nam
 				passedOver: passedOver,
 			})
 		case s.skipped.Has(name):
-			s.unread++ // only while the key exists
+			s.unread++ // counted here, so that a deleted key stops counting
 		case s.forbidden.Has(name):
 			s.denied++
 		case !s.data.Has(name), srv.of.withoutTTL.takeDue(name, &srv.of.libraries):
@@ -194,7 +195,7 @@ func (srv *server) filterKeys(ctx context.Context, c *cost, scan *scanState, nam
 		}
 	}
 
-	// Repeat, since each lock that is found raises the limit of its family.
+	// The loop repeats, since each lock that is found raises the limit of its family.
 	for found := -1; found < len(locks); {
 		found = len(locks)
 		var admitted []candidate
@@ -226,7 +227,8 @@ func (srv *server) filterKeys(ctx context.Context, c *cost, scan *scanState, nam
 
 func (s *keyFilter) wasListed(name string) bool { return s.before != nil && s.before.Has(name) }
 
-// wasLeftOut reports whether recent passes have skipped a name as data, and so do not show that its key was missing.
+// wasLeftOut reports whether recent passes have skipped a name as data. The key may then have existed although those
+// passes did not list it.
 func (s *keyFilter) wasLeftOut(name string) bool {
 	return s.data.Has(name) || s.earlierData != nil && s.earlierData.Has(name)
 }
@@ -237,7 +239,7 @@ func (s *keyFilter) mayReadAsFollowed(name string) bool {
 
 // admitIdle reports whether a key with a long TTL or none may be read, and counts it if so.
 func (s *keyFilter) admitIdle(one *candidate) bool {
-	const firstWord = 2 // of nameGroups.wideGroups
+	const firstWord = 2 // an index into nameGroups.wideGroups
 	wideGroup := one.wideGroups[firstWord]
 	crowded := s.idle[one.family] >= idleReadsOfFamily || s.idle[wideGroup] >= familiesPerWideGroup[firstWord]
 	if s.idleReads >= maxIdleReads || s.idleReads >= idleReadsFree && crowded {
@@ -333,7 +335,7 @@ func (srv *server) filterByValue(
 			if is.Is == dialect.Perhaps && sample.Never {
 				srv.of.withoutTTL.add(one.name)
 			}
-			if mayBeRedlock && scan.others.admit(one.name) { // the other nodes decide
+			if mayBeRedlock && scan.others.admit(one.name) { // the same value on another node would make it a lock
 				s.samples[one.name] = sample
 				locks = append(locks, one.name)
 			} else {
@@ -354,7 +356,8 @@ func (srv *server) filterByValue(
 	return locks, nil
 }
 
-// hidesFromUser is [isDenied], and for a reader it includes a collection whose commands the server rejects.
+// hidesFromUser reports whether the ACL denies a key. In a list for a person, that includes a collection which is
+// unread because the server rejects the commands for its type.
 func (srv *server) hidesFromUser(s *evidence.Sample) bool {
 	isUnread := s.Presence == evidence.Present && s.Reading != nil && s.Content() == evidence.Unread
 	if isDenied(s) || !isUnread || !srv.ForReader {

@@ -17,7 +17,7 @@ func (srv *server) maxNames(s *scanState) int {
 	return srv.MaxKeys
 }
 
-// pick returns the names from the main pass that are to be read as locks. It reuses the slice.
+// selectLocks returns the names from the main pass that are to be read as locks. It reuses the slice.
 func (srv *server) selectLocks(ctx context.Context, c *cost, s *scanState, names []string) ([]string, error) {
 	libraries := &srv.of.libraries
 	serverHasMatched := len(s.patterns) == 1 && s.pattern == s.patterns[0]
@@ -63,7 +63,8 @@ func (srv *server) selectLocks(ctx context.Context, c *cost, s *scanState, names
 	return append(locks, filtered...), err
 }
 
-// selectEarlyLocks is pick for the names from a matched pass. It counts nothing, since the main pass gets them too.
+// selectEarlyLocks is selectLocks for the names from a matched pass. It does not count the names that it leaves out,
+// since the main pass gets them too.
 func (srv *server) selectEarlyLocks(ctx context.Context, c *cost, s *scanState, names []string) ([]string, error) {
 	var locks, unexpected []string
 	for _, name := range names {
@@ -89,6 +90,8 @@ func (srv *server) selectEarlyLocks(ctx context.Context, c *cost, s *scanState, 
 	return append(locks, filtered...), err
 }
 
+// isInScope reports whether the scan is to consider a name: it matches a glob, or the scan discovers locks by such
+// names.
 func (srv *server) isInScope(s *scanState, name string) bool {
 	if dialect.MatchesAny(s.patterns, name) {
 		return true

@@ -7,16 +7,17 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// A pass samples so many keys of one form, so many with one first word, and so many in all.
+// These bound the keys that one pass samples: of one form (see formOf), with the same first word, and in all.
 const samplesPerForm, samplesPerFirstWord, maxCacheSamples = 3, 30, 500
 
-// cacheSample picks a few keys under a prefix that a library uses for both its cache and its locks,
-// where only the value tells them apart. SCAN keeps its order, so each pass picks about the same keys.
+// cacheSample picks a few keys under a prefix that a library uses for both its cache and its locks. Only the value
+// tells those apart. SCAN keeps its order, so each pass picks about the same keys.
 type cacheSample struct {
 	byForm, byFirstWord map[uint64]int
 	total               int
 }
 
+// picks reports whether a key is to be read as part of the sample, and counts it if so.
 func (s *cacheSample) picks(key string, of *dialect.Libraries) bool {
 	if s.total >= maxCacheSamples {
 		return false
@@ -40,8 +41,9 @@ func (s *cacheSample) picks(key string, of *dialect.Libraries) bool {
 	return true
 }
 
-// formOf hashes the words of a name without its IDs. Unlike [groupsOf], it ignores the letters at the start of an ID:
-// sessions are stored under bare random IDs, and would use up the sample.
+// formOf hashes the words of a name without its IDs, so that user:17 and user:18 have the same form.
+// Unlike [groupsOf], it also ignores the letters at the start of an ID. Sessions are stored under bare random IDs, and
+// would otherwise each have a form and use up the sample.
 func formOf(name string) (form, firstWord uint64) {
 	isSeparator := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }
 	for word := range strings.FieldsFuncSeq(name, isSeparator) {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// scannedNames has some names of each family from the first pass of a search. Most groups are followed
-// only seconds after that pass has left out their keys, and the next one may take minutes.
+// scannedNames keeps some names of each family that the first pass may leave out. If their group is then found to have
+// locks, they can be read at once. That usually happens within seconds, while the next pass may take minutes.
 type scannedNames struct {
 	names  []string
 	counts map[uint64]int // by family and by first word
@@ -22,7 +22,7 @@ func newScannedNames(now time.Time) *scannedNames {
 
 func (s *scannedNames) add(name string) {
 	const maxNames, maxOfFirstWord, maxOfFamily = 20_000, 2000, 64
-	const firstWord = 2 // of nameGroups.wideGroups
+	const firstWord = 2 // an index into nameGroups.wideGroups
 	const maxLength = 256
 	// A name without a digit is the only one of its group.
 	if len(s.names) >= maxNames || len(name) > maxLength || !strings.ContainsAny(name, "0123456789") {
@@ -36,7 +36,7 @@ func (s *scannedNames) add(name string) {
 	}
 }
 
-// remember takes a name that the scan may leave out.
+// remember adds a name that the first pass may leave out to the [scannedNames].
 func (s *scanState) remember(name string) {
 	if s.firstNames != nil && s.Passes == 0 {
 		s.firstNames.add(name)

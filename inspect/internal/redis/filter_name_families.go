@@ -8,8 +8,9 @@ type nameGroups struct {
 	wideGroups [len(familiesPerWideGroup)]uint64
 }
 
-// familiesPerWideGroup limits the data families that are read per wide group. Such a group's names have the same number
-// of colons, and the same first two words, first and last word, first word, last word, or length.
+// familiesPerWideGroup limits how many families of data are read in each wide group. The names of a wide group have the
+// same number of colons, and one more thing in common. In the order of the array, that is the first two words, the
+// first and last word, the first word, the last word, or the length.
 var familiesPerWideGroup = [...]int{100, 100, 400, 400, 1000}
 
 func mix(hash, with uint64) uint64 { return (hash ^ hash>>32 ^ with) * 1099511628211 }

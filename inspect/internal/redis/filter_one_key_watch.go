@@ -7,13 +7,16 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// A Watch for one key needs other locks only to learn what is usual. Polling all of them would cost memory, and fill
-// a trace with dlock's own reads. A trace adds the locks that clients wait for, and tracking those that they write.
+// A Watch for one key (its subject) needs other locks only to learn what is usual. Polling all of them would cost
+// memory, and fill a trace with dlock's own reads, so a scan keeps only a sample.
+// A trace still adds the locks that clients wait for, and tracking adds those that they write.
 
 const (
-	// A pass keeps maxRelated locks that have the subject's name, and as many of its family.
+	// A pass keeps maxRelated locks whose names contain the subject, and as many whose names differ from it only in
+	// IDs.
 	maxRelated = 300
-	// It keeps the first othersFree of the rest, and then othersOfFamily of each family, up to maxOthers in all.
+	// Of the remaining locks, a pass keeps the first othersFree, then othersOfFamily of each family, and maxOthers in
+	// all.
 	othersFree, othersOfFamily, maxOthers = 200, 20, 500
 )
 
@@ -26,11 +29,12 @@ type otherLocks struct {
 	libraries *dialect.Libraries
 
 	mu sync.Mutex
-	// Of this pass.
+	// These fields are reset for each pass.
 	kept          map[string]bool
 	byFamily      map[uint64]int
 	named, others int
-	// Of all passes: the families of which a name was left out. That may be any family once a total was reached.
+	// cut has the families of which any pass has left out a name. isAnyCut says that a pass has reached maxOthers, so
+	// that names of any family may be missing.
 	cut      map[uint64]bool
 	isAnyCut bool
 }
@@ -101,7 +105,7 @@ func (o *otherLocks) check(name string, counts bool) bool {
 	return true
 }
 
-// belongsToSubject reports whether a key may be the lock that the subject names, or a companion of that.
+// belongsToSubject reports whether a key may be the lock that the subject names, or one of that lock's auxiliary keys.
 func (o *otherLocks) belongsToSubject(key string) bool {
 	if o.hasName(key) {
 		return true
@@ -110,7 +114,7 @@ func (o *otherLocks) belongsToSubject(key string) bool {
 	return isCompanion && o.hasName(place.Lock)
 }
 
-// hasName is false for a longer ID: order:41 does not have the name order:4.
+// hasName reports whether a key contains the subject. A longer ID does not count: order:41 does not contain order:4.
 func (o *otherLocks) hasName(key string) bool {
 	at := strings.LastIndex(key, o.subject)
 	end := at + len(o.subject)

@@ -8,16 +8,18 @@ import (
 	"dlock/inspect/store"
 )
 
-// A plain SETNX lock has a lock word, any value and no TTL, so it blocks its clients forever once its holder dies.
-// A flag such as user:7:lock looks the same. A search therefore lists such keys, but only a few of those with similar names.
+// A plain SETNX lock has a word such as lock in its name, any value, and no TTL. It blocks its clients forever once its
+// holder dies, but a flag such as user:7:lock looks the same. A search therefore lists such keys as possible locks.
+// These constants bound them: in all, and among similar names (see [nameGroups]).
 const maxPossible, maxPossibleOfWideGroup, maxPossibleOfFamily = 50, 10, 3
 
-// possibleLocks has those that are listed. All nodes share it, so that they choose the same. It is safe for concurrent use.
+// possibleLocks has the possible locks that are listed. All nodes share it, so that they choose the same keys. It is
+// safe for concurrent use.
 type possibleLocks struct {
 	mu   sync.Mutex
 	keys map[string]possibleLock
-	// These have the sampled keys that were removed last. A Watch may go on reading such a key for any length of
-	// time, and must not take it for a lock when it is written again.
+	// These have the keys that a spot check had listed, and that have since disappeared. A Watch may go on reading such
+	// a key for any length of time. When it is written again, it must still count as only a possible lock.
 	dropped, droppedEarlier map[string]bool
 }
 
@@ -27,7 +29,7 @@ const maxDropped = 1000
 type possibleLock struct {
 	family, wideGroup uint64
 	foundBy           *server
-	class             sampledClass // notSampled unless the search by forms has listed it
+	class             sampledClass // notSampled unless a spot check has listed it
 }
 
 func (l possibleLock) isSampled() bool { return l.class != notSampled }
@@ -45,13 +47,13 @@ func (l *possibleLocks) admit(foundBy *server, one *candidate) bool {
 	return l.add(foundBy, one, notSampled)
 }
 
-// admitSampled is admit for the search by forms.
+// admitSampled is admit for a key that a spot check has found.
 func (l *possibleLocks) admitSampled(foundBy *server, name string, class sampledClass) bool {
 	return l.add(foundBy, &candidate{name: name, nameGroups: groupsOf(name)}, class)
 }
 
 func (l *possibleLocks) add(foundBy *server, one *candidate, class sampledClass) bool {
-	const firstAndLastWord = 1 // of nameGroups.wideGroups
+	const firstAndLastWord = 1 // an index into nameGroups.wideGroups
 	added := possibleLock{one.family, one.wideGroups[firstAndLastWord], foundBy, class}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -68,7 +70,7 @@ func (l *possibleLocks) add(foundBy *server, one *candidate, class sampledClass)
 }
 
 func (l *possibleLocks) hasRoomFor(added possibleLock) bool {
-	ofSearch := 0 // samples must not crowd out the keys with a lock word
+	ofSearch := 0 // spot checks have their own total, so as not to crowd out names with a lock word
 	ofFamily := 0
 	ofWideGroup := 0
 	for _, other := range l.keys {
@@ -107,7 +109,8 @@ func (l *possibleLocks) dropMissing(node *server, found *store.NameSet) {
 	}
 }
 
-// dropSampled removes the keys that a search of all keys finds by itself, and classifies as it does their siblings.
+// dropSampled removes the possible locks of spot checks when a scan of all keys begins. That scan finds these keys
+// itself, and must classify them as it does other keys with similar names.
 func (l *possibleLocks) dropSampled() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -116,10 +119,11 @@ func (l *possibleLocks) dropSampled() {
 	maps.DeleteFunc(l.keys, func(_ string, one possibleLock) bool { return one.class == sampledPossible })
 }
 
-// lists is true also between two holds of a sampled key, so that its row stays as that of a lock does.
+// lists reports whether a key has a row as a possible lock. For a key from a spot check it stays true between two
+// holds, so that the row remains as a lock's would.
 func (l *possibleLocks) lists(key string) bool { return l.has(key) || l.isSampled(key) }
 
-// isSampled is Sampled of the deployment's libraries.
+// isSampled reports whether a spot check has listed a key, now or recently. It implements [dialect.Libraries.Sampled].
 func (l *possibleLocks) isSampled(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -6,12 +6,12 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// keysWithoutTTL remembers the possible locks without a TTL that a search has left out. The holds of
-// their group may yet show that they are locks, and they must not be taken for new ones then. It is
-// safe for concurrent use.
+// keysWithoutTTL remembers the possible locks without a TTL that a search has left out. Later holds in the same group
+// may show that they are locks. They must not then be taken for newly acquired ones.
+// It is safe for concurrent use.
 type keysWithoutTTL struct {
 	mu sync.Mutex
-	// reread says of each key whether it was read again since its group has a history.
+	// reread says for each key whether takeDue has returned true for it.
 	reread map[string]bool
 }
 
@@ -34,7 +34,8 @@ func (k *keysWithoutTTL) has(key string) bool {
 	return known
 }
 
-// takeDue reports, once for each key, that its group has a history by now.
+// takeDue reports whether a remembered key is to be read again, because the other keys of its group are now known to be
+// locks with a TTL. It returns true once for each key.
 func (k *keysWithoutTTL) takeDue(key string, of *dialect.Libraries) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -9,10 +9,10 @@ import (
 	"dlock/lockcore/testdata/leaktest"
 )
 
-// when is a round trip that took no time.
+// when returns a round trip that began and ended at the given time.
 func when(at time.Time) *evidence.Trip { return &evidence.Trip{Sent: at, Received: at} }
 
-// text is what a string holds.
+// text returns the reading of a string with the given value.
 func text(value string) *evidence.Reading {
 	return evidence.Decode(dialect.Text("lock:x", value), dialect.Libraries{})
 }

@@ -22,8 +22,8 @@ const (
 	maxDetailedKeys = 2000
 	// Up to fewKeys keys, each poll reads the idle times of all keys.
 	fewKeys = 200
-	// A lock with blockingTTL left may block clients for long. Beyond maxDetailedKeys, one read in
-	// checkOneIn of such a lock includes its idle time.
+	// A lock with blockingTTL left may block clients for long. Among more than maxDetailedKeys keys, the idle time of
+	// such a lock is read in one of checkOneIn polls.
 	blockingTTL, checkOneIn = time.Minute, 16
 	// forbiddenAge is how long a denied key is not retried. Each attempt adds to the server's ACL log.
 	forbiddenAge = 30 * time.Second
@@ -43,11 +43,11 @@ type question struct {
 	idle                                  *redis.Cmd
 	value, get, kind, size, memory, items *redis.Cmd
 
-	lastTouch      time.Time // according to the idle time
+	lastTouch      time.Time // the last access, according to the idle time
 	read           bool      // the value is to be read
 	idleIsOptional bool      // the idle time is kept only if it shows an access, see idleSinceOwnRead
-	hasItsTurn     bool      // it is in the background, and this poll is to check it for waiters
-	untyped        bool      // it is not a string, or not known to be one
+	hasItsTurn     bool      // no user is looking at the lock, and this poll checks it for waiters
+	untyped        bool      // the key is not known to be a string, so TYPE is to be sent
 	typeChanged    bool
 	// collection is "hash", "set", "zset", "list" or "". length and bytes are its size, -1 if unknown.
 	collection    string
@@ -57,7 +57,7 @@ type question struct {
 	plain         bool  // no idle time is wanted
 	once          bool  // see sampleOptions
 	early         bool  // the value is read in the same round trip as the TTL
-	decoded       bool  // the reading was decoded for this sample, not taken from another one
+	decoded       bool  // the value was just decoded, rather than reused from another sample
 	moved         error // the MOVED or ASK reply for the key
 }
 
@@ -79,7 +79,7 @@ type firstCommands struct {
 	later *redis.Cmd // the value in a round trip of its own
 }
 
-// about resets the commands for a key.
+// about prepares the commands for another key.
 func (c *firstCommands) about(key string) {
 	c.key = key
 	if c.pttl == nil {
@@ -103,8 +103,8 @@ type sampleOptions struct {
 	plain bool
 	// early reads the values of new keys in the first round trip as plain does, but with idle times.
 	early bool
-	// once is for a caller that does not poll. It sees only a key's last sample, so a second read must
-	// confirm the idle time that the first one may have reset.
+	// once is for a caller that does not poll, and so sees only a key's last sample. A second read of a key must then
+	// query the idle time again, since the first read may have reset it.
 	once bool
 	// collection, unless empty, is the type that all keys are known to have, which saves two round trips.
 	collection string
@@ -132,8 +132,8 @@ func (srv *server) sample(ctx context.Context, c *cost, about []store.Question, 
 	return nil
 }
 
-// sampleChunk samples the first keys, and returns how many. Keys that need no read do not count towards the chunk,
-// since each further chunk lengthens a poll by several round trips.
+// sampleChunk samples one chunk of keys from the start of about, and returns how many keys it has covered. Keys that
+// need no read do not count towards the chunk, since each further chunk lengthens a poll by several round trips.
 func (srv *server) sampleChunk(
 	ctx context.Context, c *cost, about []store.Question, how sampleOptions, detailed bool,
 ) (done int, err error) {
@@ -319,8 +319,8 @@ func (q *question) planIdleTime(detailed bool, shuffle uint32) bool {
 	isAmongFew := detailed && q.keys <= fewKeys && !q.waitsForItsTurn()
 	mayHaveWaiters := (detailed || mayBlock) && q.Before.Active()
 	inEachPoll := isAmongFew || mayHaveWaiters || q.once
-	// Among many keys, a few of each poll are checked for waiters. They are drawn at random, since a
-	// rotation may have any period.
+	// Among many keys, a few of each poll are checked for waiters. They are drawn at random, since a fixed order could
+	// keep missing a key that is itself read only every few polls.
 	isDrawn := q.hasItsTurn || (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
 	isCheckedAtRandom := !detailed && mayBlock && !inEachPoll
 	q.idleIsOptional = isCheckedAtRandom && isDrawn
@@ -330,7 +330,8 @@ func (q *question) planIdleTime(detailed bool, shuffle uint32) bool {
 	return needed && !q.plain && !q.Ended
 }
 
-// plan has values read together with the TTLs if recent values were small enough for that.
+// plan marks new keys to have their values read in the same round trip as their TTLs, if recent values were small
+// enough for that.
 func (srv *server) plan(questions []*question, plain bool) {
 	srv.mu.Lock()
 	_, tried := srv.sizes["GETRANGE"]

@@ -52,16 +52,18 @@ func (srv *server) decideRead(q *question) {
 }
 
 const (
-	// A read that can wait needs an idle time of quietTime. One of quietBeforeAccess at the last poll is enough to
-	// follow an access at once. Both exceed the pauses of a waiter that polls.
+	// A read that is not urgent waits until the key has been idle for quietTime. It may also follow another client's
+	// access at once, if the key was idle for quietBeforeAccess at the last poll.
+	// Both times exceed the pauses of a waiter that polls.
 	quietTime, quietBeforeAccess = 4 * time.Second, 3 * time.Second
-	// youngHold is how long a new holder is likely to be replaced, which must not be noticed late.
+	// For youngHold after an acquisition, no read is postponed. A new holder is likely to be replaced soon, and that
+	// must not be noticed late.
 	youngHold = 30 * time.Second
 )
 
-// postponesRead reports whether a read that can wait must do so. A read may reset the idle time, so those of
-// several dlock processes would look like a waiter. They therefore read only after a quiet time, or together
-// with the access that ends one.
+// postponesRead reports whether a read that is not urgent must wait. A read may reset the idle time, so the reads of
+// several dlock processes could look like a polling waiter. Each process therefore reads only after a quiet time, or
+// right after the access that ends one.
 func postponesRead(q *question) bool {
 	if q.idle == nil && q.waitsForItsTurn() {
 		return true
@@ -74,7 +76,7 @@ func postponesRead(q *question) bool {
 	}
 
 	isQuiet := now.Sub(q.lastTouch) >= quietTime
-	// With idle times that are polls apart, it is too late to join an access.
+	// If the idle time is not read in each poll, an access is noticed too late to read right after it.
 	wasQuiet := !q.hasRareIdleTimes() && untouchedFor(b) >= quietBeforeAccess
 	longest := blindRereadInterval
 	if expiryShowsNewHolder(b) {
@@ -88,7 +90,8 @@ func untouchedFor(s *evidence.Sample) time.Duration {
 	return min(s.Sent().Sub(s.ReadAt()), s.Sent().Sub(s.TouchedAt()))
 }
 
-// waitsForItsTurn reports whether the TTL is all that this poll needs of a lock in the background.
+// waitsForItsTurn reports whether this poll needs only the TTL of a lock. That is so for a lock that no user is looking
+// at, between the polls that check it for waiters.
 func (q *question) waitsForItsTurn() bool { return q.hasRareIdleTimes() && !q.hasItsTurn }
 
 // hasRareIdleTimes reports whether a key's idle time is read only in its turn, or after an access.
@@ -98,30 +101,32 @@ func (q *question) hasRareIdleTimes() bool {
 
 func expiryShowsNewHolder(s *evidence.Sample) bool { return !s.Never && s.Reading.Type() == "string" }
 
-// mayBeRewritten reports whether the idle time shows an access that calls for a new read
-// of the value. Waiters that poll cause one all the time. If each were followed by a read,
-// two dlock processes would keep each other reading, and look like waiters themselves.
+// mayBeRewritten reports whether the idle time shows an access that calls for a new read of the value.
+// Not every access does, since polling waiters cause one all the time. If a read followed each access, two dlock
+// processes would keep each other reading, and look like waiters themselves.
 func mayBeRewritten(q *question) bool {
 	b := &q.Before
 	if !q.Sample.IdleAsked || !evidence.TouchedBetween(*b, q.lastTouch) {
 		return false
 	}
 	sinceRead := q.Sample.Sent().Sub(b.ReadAt())
-	if expiryShowsNewHolder(b) { // only KEEPTTL hides one
+	if expiryShowsNewHolder(b) { // only SET with KEEPTTL changes the holder without the expiry
 		return !b.ExpectsRead(q.lastTouch) && (b.Gap == 0 || sinceRead >= 2*blindRereadInterval)
 	}
 	return !b.ExpectsRead(q.lastTouch) || sinceRead >= blindRereadInterval
 }
 
-// idleSinceOwnRead reports whether an idle time that the poll could do without shows no access since
-// the previous read. The TTL shows as much, and keeping such an idle time for one poll would have the
-// lock classified twice more.
+// idleSinceOwnRead reports whether an optional idle time shows no access since dlock's previous read. The caller drops
+// such an idle time, which adds nothing to the TTL. Keeping it would change the sample in this poll and again in the
+// next, and each change has the lock classified again.
 func (q *question) idleSinceOwnRead() bool {
 	return q.idleIsOptional && evidence.SameValue(q.Before, q.Sample) && !evidence.TouchedBetween(q.Before, q.lastTouch)
 }
 
-// succeed carries the history of the previous sample over. A write right after our read does not show in the idle time,
-// and a caller that does not poll never sees the expiry change. It gets the idle time as the server has reported it.
+// succeed carries the history of the previous sample over to the new one.
+// A caller that does not poll is the exception if the expiry has changed: it gets the idle time as the server reported
+// it. The idle time does not show a write right after dlock's read, and such a caller never sees the change of the
+// expiry.
 func (q *question) succeed() {
 	reported := q.Sample
 	q.Sample = reported.Succeeds(q.Before)
@@ -131,8 +136,8 @@ func (q *question) succeed() {
 	}
 }
 
-// companionType returns the type of a confirmed companion, such as a queue. Its content is not needed,
-// and reading it would reset the idle time, which shows whether it was abandoned.
+// companionType returns the type of a confirmed auxiliary key, such as a queue. Its content is not needed. Reading it
+// would reset the idle time, which shows whether the key was abandoned.
 func (srv *server) companionType(key string, now time.Time) (kind string, ok bool) {
 	if !srv.companions.has(key, now) {
 		return "", false
@@ -164,8 +169,8 @@ const (
 	maxRereadInterval = time.Minute
 )
 
-// rereadIsDue reports whether to read a value again although nothing shows a change: a wrong holder is
-// worse than a reset idle time. The interval grows with the number of keys, which bounds the load.
+// rereadIsDue reports whether to read a value again although nothing shows a change. Showing a wrong holder is worse
+// than a reset idle time. The interval grows with the number of keys, which bounds the load.
 func rereadIsDue(before, s evidence.Sample, key string, keys int) bool {
 	if before.Content() == evidence.Unread {
 		return false
@@ -182,8 +187,8 @@ func rereadIsDue(before, s evidence.Sample, key string, keys int) bool {
 // Keys that hold the same integer below sharedIntegers share one object in the server.
 const sharedIntegers = 10_000
 
-// ownsIdleTime reports whether an idle time is the key's own. That of a shared integer is not, and can
-// be as old as the server. A value that could not be read may be such an integer.
+// ownsIdleTime reports whether an idle time is the key's own. Keys with the same small integer share one object, whose
+// idle time can be as old as the server. A value that could not be read may be such an integer.
 func ownsIdleTime(s *evidence.Sample) bool {
 	if s.Presence != evidence.Present {
 		return false

@@ -71,8 +71,8 @@ func (srv *server) querySize(ctx context.Context, c *cost, questions []*question
 	return nil
 }
 
-// number parses a count, and returns -1 if it is unknown. It marks a key whose type has changed to be
-// read again.
+// number parses a reply that is a count, and returns -1 if the count is unknown. If the key's type has changed, it
+// marks the key to be read again.
 func (srv *server) number(q *question, command string, cmd *redis.Cmd, at *evidence.Trip) int64 {
 	if cmd == nil {
 		return -1
@@ -196,7 +196,7 @@ func (srv *server) whyUnread(kind string) string {
 	return "the server rejects " + strings.Join(rejected, " and ") + ", which dlock needs to read a " + kind
 }
 
-// readItems parses the reply with a collection's items, and that to [server.queryMember] if it was sent.
+// readItems parses the reply with a collection's items. member is the command of [server.queryMember], or nil.
 func (srv *server) readItems(q *question, command string, member *redis.Cmd, e dialect.Entry, at *evidence.Trip) {
 	how := collections[q.collection]
 	reply, err := q.items.Result()
@@ -211,7 +211,7 @@ func (srv *server) readItems(q *question, command string, member *redis.Cmd, e d
 		srv.recordRejection(command, err)
 		why := commandError(command, err)
 		if command == how.page && !srv.allowed(how.whole) {
-			why = srv.whyUnread(q.collection) // that command was only the fallback
+			why = srv.whyUnread(q.collection) // the paged read was only the fallback
 		}
 		srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: why}, q.collection, at)
 		q.Sample.Barred = node.Classify(err) == node.Forbidden && !refusesCommand(err)
@@ -289,7 +289,8 @@ func readItemList(reply any, pairs bool) ([]dialect.Item, bool) {
 	return items, true
 }
 
-// queryMember looks Options.Member up in a collection. It returns nil if the command is not permitted.
+// queryMember adds a command that looks for the holder Options.Member in a collection. It returns nil if the server
+// rejects that command.
 func (srv *server) queryMember(ctx context.Context, b *batch, q *question) *redis.Cmd {
 	command := map[string]string{"set": "SISMEMBER", "zset": "ZSCORE", "hash": "HGET", "list": "LPOS"}[q.collection]
 	switch {
@@ -317,9 +318,9 @@ func (srv *server) withMember(e dialect.Entry, query *redis.Cmd) []dialect.Item 
 	return append(e.Items[:min(len(e.Items), dialect.MaxItems-1)], dialect.Item{Name: srv.Member, Value: value})
 }
 
-// ofAnotherHolder reports whether a search for Options.Member can do without a lock's fencing
-// token and waiters, which are half of the commands for one of dlock's locks. Other libraries
-// may name the holder only in a companion key.
+// ofAnotherHolder reports whether a key is one of dlock's locks that Options.Member does not hold. A search for that
+// holder then skips the lock's fencing token and waiters, which saves half of the commands.
+// It is false for other libraries, since they may name the holder only in an auxiliary key.
 func (srv *server) ofAnotherHolder(r *evidence.Reading) bool {
 	if srv.Member == "" || !r.Usable() || r.Recognised().Library != dialect.Dlock {
 		return false

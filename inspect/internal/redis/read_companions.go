@@ -28,9 +28,9 @@ func (srv *server) collectCompanion(s *scanState, key string) bool {
 	return ok
 }
 
-// splitCompanions checks keys that are named like companions, by their type or, for strings of a known
-// format, their value. Those that fail are locks. Recently confirmed keys are not read again. If
-// neither command is permitted, the name decides.
+// splitCompanions sorts the keys that are named like companions into real companions and locks. It goes by a key's
+// type, or by the value of a string whose format is known. If the server rejects both reads, the name decides.
+// Recently confirmed companions are not read again.
 func (srv *server) splitCompanions(
 	ctx context.Context, c *cost, sightings []evidence.Sighting,
 ) (locks []string, companions []evidence.Sighting, err error) {
@@ -108,8 +108,8 @@ func (srv *server) readTypeOrValue(asked *redis.Cmd) dialect.Entry {
 // companionCacheAge is how long a confirmed companion is not checked again.
 const companionCacheAge = 5 * time.Minute
 
-// companionCache has the keys that were confirmed to be companions. It expires as a whole.
-// Concurrent adds at that time may lose a key, which is then checked again.
+// companionCache has the keys that were confirmed to be companions. It expires as a whole. Concurrent calls of add
+// during the expiry may lose a key, which is then checked again.
 type companionCache struct{ current atomic.Pointer[datedNames] }
 
 type datedNames struct {

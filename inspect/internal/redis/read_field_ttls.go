@@ -52,7 +52,8 @@ func (srv *server) queryFieldTTLs(ctx context.Context, c *cost, questions []*que
 	return nil
 }
 
-// readFieldExpiries reads what a restore of each field needs, whether or not the key has a TTL too.
+// readFieldExpiries reads when each field of a hash expires, so that an undo can restore the field with its expiry. It
+// does so whether or not the key itself has a TTL.
 func (r *rawReader) readFieldExpiries(ctx context.Context) {
 	entries := r.raw.Entries
 	hasFields := r.raw.Type == "hash" && len(entries) > 0
@@ -69,7 +70,7 @@ func (r *rawReader) readFieldExpiries(ctx context.Context) {
 	if clock.Known {
 		now = clock.Server.Add(now.Sub(clock.Ours))
 	}
-	reply, _ := r.try(ctx, args...) // a server or a user without HPTTL can still release the field
+	reply, _ := r.try(ctx, args...) // the field can be released without HPTTL
 	ttls, _ := reply.([]any)
 	for i := range min(len(ttls), len(entries)) {
 		ms, isNumber := ttls[i].(int64)
@@ -92,8 +93,8 @@ func longestField(reply any) (ms int64, ok bool) {
 	return ms, len(ttls) > 0
 }
 
-// fieldsMayExpire is false for a server that is known to be too old for HPTTL (Redis 7.4). Servers
-// with other version numbers reject it once.
+// fieldsMayExpire is false for a server that is known to be too old for HPTTL (Redis 7.4). Any other server is sent the
+// command until it rejects it.
 func (srv *server) fieldsMayExpire() bool {
 	var major, minor int
 	_, err := fmt.Sscanf(srv.known().Version, "%d.%d", &major, &minor)

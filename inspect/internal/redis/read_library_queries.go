@@ -14,7 +14,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// extraQueries has the extra queries of a lock's library format, about its companions and channels.
+// extraQueries has the queries that a lock's library format needs besides the key itself. They are about the lock's
+// auxiliary keys and pub/sub channels.
 type extraQueries struct {
 	about   *evidence.Reading
 	answers []*answer
@@ -23,7 +24,7 @@ type extraQueries struct {
 // answer is one such query with its reply. Several locks may share one.
 type answer struct {
 	words   []string
-	command string     // its key in server.refused
+	command string     // the command's name in server.refused
 	cmd     *redis.Cmd // nil if the server does not permit the command
 }
 
@@ -108,10 +109,10 @@ func (srv *server) applyExtras(q *question) {
 	if len(q.extras.answers) == 0 || about != q.Sample.Reading {
 		return
 	}
-	// Earlier replies have added nothing to a reading that is still ambiguous.
+	// If the library is still ambiguous, earlier replies to these queries have added nothing to the reading.
 	hasNoExtras := q.decoded || q.read && about.Ambiguous()
 	if hasNoExtras && len(q.extras.answers) == 1 && q.extras.answers[0].noSubscribers() {
-		return // the usual plain lock: nothing to add to its decoding, and nothing outdated in it
+		return // a plain lock without waiters, whose reading needs no update
 	}
 
 	replies := make([]any, len(q.extras.answers))
@@ -131,7 +132,7 @@ func (srv *server) applyExtras(q *question) {
 		}
 	}
 
-	// Decode again: what companions showed earlier may be outdated, and the old result is shared.
+	// The entry is decoded again, since earlier replies may be outdated. The old result is shared, and must not change.
 	by := about.Recognised().Dialect
 	decoded, ok := by.Recognise(about.Entry())
 	if !ok {

@@ -18,7 +18,7 @@ import (
 // that several libraries may have written.
 const scriptsAge = 10 * time.Minute
 
-// scripts records which libraries have run on a server.
+// scripts records which libraries' scripts a server has cached.
 type scripts struct {
 	asked time.Time
 	ran   func(library string) bool // nil: nothing is known
@@ -56,7 +56,7 @@ func (srv *server) queryScripts(ctx context.Context, c *cost, questions []*quest
 		return nil
 	}
 
-	var unchanged *evidence.Recognition // which most locks share
+	var unchanged *evidence.Recognition // most locks share one, which is checked only once
 	for _, q := range questions {
 		r := q.Sample.Reading
 		if q.Sample.Presence != evidence.Present || r.Recognised() == unchanged || !r.Ambiguous() {
@@ -98,7 +98,7 @@ func (srv *server) narrow(d dialect.Decoded) dialect.Decoded {
 func (srv *server) Scripting(ctx context.Context) evidence.Scripting {
 	b := srv.batch()
 	c := cost{}
-	// Neither is valid, but a server first checks that the command exists and is permitted.
+	// Neither command is valid, so nothing runs. The server first checks that a command exists and is permitted.
 	cmds := []interface{ Err() error }{b.ask(ctx, "eval", "", -1), b.ask(ctx, "evalsha", node.UnknownScript, -1)}
 	if _, _, err := srv.send(ctx, &c, b); err != nil {
 		return evidence.ScriptsRun
@@ -121,8 +121,8 @@ func (srv *server) Scripting(ctx context.Context) evidence.Scripting {
 	return srv.needsScripts(ctx, &c)
 }
 
-// needsScripts decides whether it is a problem that the user may not run scripts. It is if the user
-// may write lock keys by other commands.
+// needsScripts decides whether it is a problem that the user may not run scripts. It is a problem if the user may write
+// lock keys by other commands.
 func (srv *server) needsScripts(ctx context.Context, c *cost) evidence.Scripting {
 	ask := func(args ...any) (string, error) {
 		b := srv.batch()

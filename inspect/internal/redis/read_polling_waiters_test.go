@@ -20,13 +20,13 @@ type pollingScene struct {
 	poll, renew time.Duration   // periods of the waiters' attempts and the holder's renewals; 0 is none
 	joining     time.Duration   // about how far apart the processes start
 	noTTL       bool
-	background  int // so many of the processes, from the first, have no screen
-	noTouch     int // so many of the processes, from the first, read without resetting the idle time
-	// acquired says that the processes have seen the key absent, so that its hold is young.
+	background  int // how many of the first processes have no screen
+	noTouch     int // how many of the first processes read without resetting the idle time
+	// acquired says that the dlock processes have seen the key absent, so that its hold is young.
 	acquired bool
 	// restarts has the last process end and start again and again, as dlock why does.
 	restarts bool
-	// ignored is for how long from the start the results leave out that the key is seen as polled.
+	// ignored is the time at the start in which it does not count that the key is seen as polled.
 	ignored time.Duration
 }
 
@@ -170,7 +170,7 @@ func TestReadsOfOtherProcessesAreNoPolling(t *testing.T) {
 	}
 }
 
-// This limit is why an answer names other dlock processes as a possible cause of likely waiters.
+// Because of this limit, dlock why names other dlock processes as a possible cause of likely waiters.
 func TestFiveObserversOfANewLockWithoutATTLCanLookLikeAWaiter(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(5, 6))

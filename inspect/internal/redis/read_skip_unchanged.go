@@ -13,14 +13,15 @@ import (
 	"dlock/inspect/store"
 )
 
-// coverage is what a tracker has guaranteed in one poll: it has reported each write of a key with one of
-// the prefixes from since until about drained. The zero value covers nothing.
+// coverage says which writes a tracker is known to have reported in one poll: all writes of keys with one of the
+// prefixes, between the times since and drained. The zero value covers nothing.
 type coverage struct {
 	prefixes       []string
 	since, drained time.Time
 }
 
-// unchangedKeys answers questions without a command, from what the search of the same poll has shown.
+// unchangedKeys fills in the samples of keys without reading them, where the scan or tracking of the same poll has
+// shown that they are unchanged.
 type unchangedKeys struct {
 	server *server
 	scan   *scanState
@@ -28,7 +29,7 @@ type unchangedKeys struct {
 	// written has the names that tracking has reported after the time lastDrained.
 	written     map[string]struct{}
 	lastDrained time.Time
-	// pass is a complete pass of the scan within this poll that has read all names, or nil.
+	// pass is the time span of a pass that began and ended within this poll and skipped no name. It is nil without one.
 	pass *evidence.Trip
 	// redirected is when a key was last read on another server, whose writes this one does not report.
 	redirected time.Time
@@ -108,8 +109,9 @@ func (u *unchangedKeys) passWouldFind(key string) bool {
 	return dialect.MatchesAny(s.patterns, key) || s.discover && srv.discovers(key)
 }
 
-// absentUntil is the last time at which a key that no poll has read did not exist, given that it was missing
-// when a pass began. Had it been written before the last poll, that poll would have read it. u may be nil.
+// absentUntil returns the last time at which a new key is known to have been absent. The key was missing when a pass
+// began, at the time passed. If tracking covers it, it was still missing at the last poll, which would otherwise have
+// read it. u may be nil.
 func (u *unchangedKeys) absentUntil(key string, passed time.Time) time.Time {
 	if u == nil || !u.lastDrained.After(passed) || !u.covers(key, passed) {
 		return passed
@@ -134,9 +136,9 @@ func advanced(s evidence.Sample, to time.Time) evidence.Sample {
 	return s
 }
 
-// skipStillAbsent answers for the ended locks whose keys are still missing, and returns the other questions.
-// A server counts PTTL, EXISTS and TYPE of a missing key in keyspace_misses, which would lower the hit ratio
-// that it reports for a cache. It does not count MEMORY USAGE.
+// skipStillAbsent checks with MEMORY USAGE whether the keys of ended locks are still missing. It fills in the samples
+// of the missing keys, and returns the other questions.
+// PTTL, EXISTS and TYPE of a missing key would count in keyspace_misses, and so lower a cache's hit ratio.
 func (srv *server) skipStillAbsent(ctx context.Context, c *cost, questions []*question) ([]*question, error) {
 	if !srv.allowed("MEMORY") || !slices.ContainsFunc(questions, func(q *question) bool { return q.Ended }) {
 		return questions, nil

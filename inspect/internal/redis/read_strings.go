@@ -98,7 +98,7 @@ func (srv *server) queryValue(ctx context.Context, c *cost, command string, ques
 	return nil
 }
 
-// queryIdle reads the idle time of a key whose value is about to be read, unless that was done.
+// queryIdle reads the idle time of a key whose value is about to be read, unless its idle time was already requested.
 func (srv *server) queryIdle(b *batch, q *question) {
 	if q.idle == nil && !q.plain && srv.allowed("OBJECT") {
 		q.queryIdle(b)
@@ -138,8 +138,9 @@ func (srv *server) readValue(q *question, command, value string, err error, at *
 	return len(value)
 }
 
-// markMissing records that a key has expired or was deleted after its TTL was read. The sample's time includes the
-// round trip that showed this, or an expiry between the two would count as an earlier release.
+// markMissing records that a key has expired or was deleted after its TTL was read. The sample's time is extended to
+// the round trip that showed this. Otherwise an expiry between the two round trips would look like a release before the
+// expiry.
 func (q *question) markMissing(at *evidence.Trip) {
 	q.Sample.Presence = evidence.Absent
 	q.Sample.Asked = &evidence.Trip{Sent: q.Sample.Sent(), Received: at.Received}

@@ -11,8 +11,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// A long table reads TTL, idle time and value in one round trip, and asks about each
-// channel once. The results are those of separate questions.
+// With many keys, the TTL, idle time and value are read in one round trip, and each channel is queried once. The
+// results must equal those of separate round trips.
 func TestEarlyValuesKeepIdleTimesAndLibraries(t *testing.T) {
 	t.Parallel()
 	const uuid, idle = "0f8fad5b-d9cb-469f-a165-70867728950e", 300

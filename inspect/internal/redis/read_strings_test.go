@@ -9,7 +9,7 @@ import (
 	"dlock/inspect/store"
 )
 
-// Otherwise it would count as released, and the expiries of its group as alarms.
+// Such a key would otherwise count as released, and the normal expiries in its group would raise alarms.
 func TestAKeyThatExpiresBetweenTwoRoundTripsIsNotMissingBeforeItsExpiry(t *testing.T) {
 	t.Parallel()
 	srv, _, _ := startServer(t, lab.Config{Kind: lab.Process}, 1)

@@ -32,7 +32,8 @@ type rawReader struct {
 	err   error
 }
 
-// readRaw replaces the reading of a key whose type is known.
+// readRaw reads the entries of a key in an unknown format, and replaces its sample's reading with them. The key's type
+// must be known already.
 func (srv *server) readRaw(ctx context.Context, c *cost, q *question) error {
 	s := &q.Sample
 	wasReadHere := q.read && q.moved == nil
@@ -57,7 +58,7 @@ func (srv *server) readRaw(ctx context.Context, c *cost, q *question) error {
 	}
 
 	e := dialect.Entry{Key: q.Key, Type: raw.Type}
-	if raw.Type == "hash" { // for the TTLs of its fields
+	if raw.Type == "hash" { // the field names are needed to query their TTLs
 		for _, one := range raw.Entries {
 			e.Items = append(e.Items, dialect.Item{Name: one.Name})
 		}
@@ -82,7 +83,7 @@ func (r *rawReader) isSelected(e dialect.RawEntry) bool {
 	return r.Raw.Token == "" || r.raw.Token(e) == r.Raw.Token
 }
 
-// try returns nil and the reason if the server rejects the command.
+// try sends one command and returns its reply. If the server rejects the command, it returns nil and the reason.
 func (r *rawReader) try(ctx context.Context, args ...any) (reply any, problem string) {
 	if r.err != nil {
 		return nil, ""
@@ -115,7 +116,7 @@ func (r *rawReader) add(name string, reply any) {
 	}
 }
 
-// read continues from what the ordinary queries have returned.
+// read fetches the key's entries. known is what the ordinary reads have already returned.
 func (r *rawReader) read(ctx context.Context, known dialect.Entry) {
 	if known.HasValue {
 		r.add("", known.Value)
@@ -143,7 +144,7 @@ func (r *rawReader) read(ctx context.Context, known dialect.Entry) {
 	}
 }
 
-// fitting limits a number of entries to those that take about MaxRawBytes.
+// fitting returns most, or fewer if that many entries of average size would exceed MaxRawBytes.
 func (r *rawReader) fitting(most int64) int64 {
 	return min(most, dialect.MaxRawBytes/max(1, r.bytes/r.raw.Length))
 }
@@ -153,7 +154,7 @@ func (r *rawReader) readCollection(ctx context.Context) {
 	isSmall := r.raw.Length <= count
 	_, isMasked := dialect.Masked(r.raw.Picked)
 	lists := !r.Raw.Only || isMasked
-	// A small collection needs no lookups, which a user who only inspects may not be permitted.
+	// A small collection is read whole. Lookups of single entries need commands that a read-only user may lack.
 	if isSmall || lists {
 		r.readPage(ctx, count, isSmall)
 	}
@@ -195,7 +196,7 @@ func (r *rawReader) readPage(ctx context.Context, count int64, isSmall bool) {
 }
 
 func (r *rawReader) readList(ctx context.Context, count int64, isSmall bool) {
-	const lookups = 8 // each searches the list for duplicates
+	const lookups = 8 // few, since each lookup searches the list for duplicates
 	if !isSmall {
 		count = min(count, lookups)
 	}
@@ -274,7 +275,8 @@ func (r *rawReader) lookUp(ctx context.Context, name string) {
 	}
 }
 
-// searchLockWord finds the locks that a library keeps among its data.
+// searchLockWord scans a large hash or set for entries with "lock" in their names. Some libraries keep their locks
+// among their data.
 func (r *rawReader) searchLockWord(ctx context.Context) {
 	how := collections[r.raw.Type]
 	began := r.Now()

@@ -21,7 +21,7 @@ func (srv *server) scripter(ctx context.Context) redis.Scripter {
 	switch {
 	case srv.of.topology == evidence.Cluster:
 		return srv.of.nodes[0].Client() // follows the slot if it has moved
-	case ctx.Done() == nil: // a shared round trip must not end with one caller
+	case ctx.Done() == nil: // only a caller that cannot be canceled may share a round trip
 		return pipelinedScripts{srv.node.Client(), srv}
 	}
 	return srv.node.Client()
@@ -55,16 +55,16 @@ func (srv *server) sendAction(
 	return effect, nil
 }
 
-// reachesPrimary reads the role again, which makes the node follow its address.
+// reachesPrimary reports whether the address now leads to a primary. Reading the role makes the node reconnect if its
+// connections lead to a demoted server.
 func (srv *server) reachesPrimary(ctx context.Context) bool {
 	return srv.readFacts(ctx, &cost{answered: true}) == nil && srv.known().Role == "master"
 }
 
-// pipelinedScripts is a client for one server whose concurrent EVALSHA commands share a round trip.
-// No command waits for an earlier round trip: a release may compare a TTL that was computed just
-// before.
+// pipelinedScripts is a client for one server whose concurrent EVALSHA commands share a round trip. No command waits
+// for an earlier round trip, since a release may compare a TTL that a delay would outdate.
 type pipelinedScripts struct {
-	redis.Scripter // the whole client, if embedded, would compile 1,200 method wrappers
+	redis.Scripter // embedding the whole client would compile 1,200 method wrappers
 	server         *server
 }
 

@@ -17,7 +17,7 @@ import (
 
 // keyWatch sends a release in MULTI, on the connection that has sent WATCH.
 type keyWatch struct {
-	listWatch // of that key alone
+	listWatch // watches only the key of the release
 
 	begun atomic.Bool
 }
@@ -62,7 +62,8 @@ type listWatch struct {
 	since  time.Time
 }
 
-// isOnOldPrimary reports whether the watch may have stayed on a demoted server, which gets writes late or never.
+// isOnOldPrimary reports whether a failover has happened since the WATCH. The connection may then still lead to the
+// demoted server, which gets writes late or never.
 func (w listWatch) isOnOldPrimary() bool { return w.server.failedOverSince(w.since) }
 
 func (srv *server) WatchList(ctx context.Context, keys []string) (store.ListWatch, error) {
@@ -89,7 +90,8 @@ func (w listWatch) Check(ctx context.Context) error {
 	return nil
 }
 
-// Begin awaits the reply to MULTI: after a rejected one, the server would run the script at once.
+// Begin sends MULTI and awaits the reply. If MULTI were rejected unnoticed, the server would run the script at once,
+// without the protection of WATCH.
 func (w *keyWatch) Begin(ctx context.Context) error {
 	if w.begun.Swap(true) || w.isOnOldPrimary() || w.conn.Do(ctx, "multi").Err() != nil {
 		return store.ErrWatchLost
@@ -106,8 +108,8 @@ func (w *keyWatch) Release(ctx context.Context, a evidence.Action) (dialect.Effe
 	return effect, err
 }
 
-// transaction runs the first script in an open MULTI. A release sends further ones only after the
-// first has run and failed, so they go to the ordinary client.
+// transaction runs the first script in an open MULTI. A release sends further scripts only after the first has run and
+// failed. Those go to the ordinary client.
 type transaction struct {
 	redis.Scripter
 	conn    *redis.Conn
@@ -115,7 +117,8 @@ type transaction struct {
 	aborted error
 }
 
-// EvalSha makes the caller send the script's text. A NOSCRIPT from the server would use up the WATCH.
+// EvalSha fails with NOSCRIPT without sending anything, so that the caller sends the script's text. A real NOSCRIPT
+// would come with EXEC, which ends the WATCH.
 func (t *transaction) EvalSha(ctx context.Context, sha1 string, keys []string, args ...any) *redis.Cmd {
 	if t.ended {
 		return t.Scripter.EvalSha(ctx, sha1, keys, args...)

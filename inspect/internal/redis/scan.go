@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// A poll takes no more pages from its reader once it has this many locks to read, on any link and on a slow one.
+	// A poll takes no more pages from its background reader once it has maxFound locks to read. On a slow link the
+	// limit is maxFoundOnSlowLink.
 	maxFound, maxFoundOnSlowLink = 50_000, 2000
 	// readCost bounds the server time of one small read. The rest of its round trip is a delay elsewhere.
 	readCost = 10 * time.Microsecond
@@ -34,7 +35,7 @@ func (srv *server) search(
 	}
 
 	s.sightings = slices.DeleteFunc(s.sightings, func(one evidence.Sighting) bool {
-		return s.isLeftToStream(one.Key) || s.isLeftToStream(one.Of) // without its lock it would seem orphaned
+		return s.isLeftToStream(one.Key) || s.isLeftToStream(one.Of) // a companion without its lock would seem orphaned
 	})
 	locks, companions, err := srv.splitCompanions(ctx, c, s.sightings)
 	if err != nil {
@@ -100,7 +101,7 @@ func (srv *server) takePages(ctx context.Context, c *cost, s *scanState, limit s
 	}
 	enough := int(min(maxFound, s.pacer.link().scale(maxFoundOnSlowLink)))
 
-	// This is mostly dlock's own work, so it may take longer than requests to the server would.
+	// Processing fetched pages is mostly dlock's own work and not the server's, so it gets twice the poll's time limit.
 	deadline := srv.Now().Add(2 * limit.Wall)
 	for s.running && len(s.found) < enough && !srv.Now().After(deadline) {
 		pages, names := s.reader.take(srv.Now())
@@ -120,7 +121,7 @@ func (srv *server) takePages(ctx context.Context, c *cost, s *scanState, limit s
 	return nil
 }
 
-// restartPass starts again on a server that has replaced another.
+// restartPass begins the pass again after a restart or failover, which makes the cursor invalid.
 func (srv *server) restartPass(s *scanState) {
 	s.restarts++
 	if s.restarts > maxRestarts && !s.isRepeated {
@@ -144,9 +145,9 @@ func (srv *server) fetchPages(ctx context.Context, c *cost, s *scanState, limit 
 		s.survey.recordPattern(s.pattern)
 		request := s.pacer.request(&s.pass)
 
-		// Without the server's own timing, the shortest round trip counts as the network's time. If that were a
-		// page, the work that all pages have in common would be free. A poll's first round trip may have to
-		// connect or wake an idle server, so the second page gets a measurement too.
+		// A page without TIME is charged its round trip minus the poll's shortest one. If the shortest were itself a
+		// page, the work that all pages have in common would go uncharged, so a ping goes first.
+		// The second page gets a ping too, since a poll's first round trip may have to connect or wake an idle server.
 		needsRTT := !request.timed && c.answered && s.budget < 1
 		if needsRTT && n < 2 {
 			before := srv.Now()
@@ -155,7 +156,7 @@ func (srv *server) fetchPages(ctx context.Context, c *cost, s *scanState, limit 
 			}
 			start = start.Add(srv.Now().Sub(before))
 		}
-		stalls.Take() // discards stalls before the page
+		stalls.Take() // earlier stalls of this process do not belong to the page
 		if err := srv.fetchPage(ctx, c, s, request, stalls); err != nil {
 			return err
 		}
@@ -223,7 +224,8 @@ func (srv *server) fetchPage(ctx context.Context, c *cost, s *scanState, request
 	return nil
 }
 
-// networkTime is the round trip of a request without work. No ping precedes a timed page.
+// networkTime is the time of a round trip in which the server does no work. A timed page has no ping before it, and so
+// uses the shortest round trip of all polls.
 func (srv *server) networkTime(c *cost, request pageRequest) time.Duration {
 	if request.timed {
 		return srv.shortestRTT()

@@ -110,31 +110,30 @@ func (srv *server) Locate(ctx context.Context, keys []string) (found []evidence.
 	return found
 }
 
-// counter counts the locks of the other databases by their names. It reads no key, so
-// idle times stay as they are.
+// databaseCounter counts the locks of the other databases by their names. It reads no key, so idle times stay as they
+// are.
 type databaseCounter struct {
 	mu     sync.Mutex
 	node   *node.Node      // nil before the first scan
-	done   <-chan struct{} // closes node
+	done   <-chan struct{} // node is closed when this channel is
 	scans  map[int]*databaseScan
-	retry  time.Time     // after a failure
-	denied bool          // until a refresh
+	retry  time.Time     // when to try again after a failure
+	denied bool          // the server has rejected a command; a refresh clears this
 	rtt    time.Duration // the shortest round trip
 	costs  stall.ScanCosts
 }
 
-// count is the state of one database's scan.
+// databaseScan is the state of one database's scan.
 type databaseScan struct {
 	pass
 	keys        int64 // in the database
-	found, last int   // in this pass, and in the last complete one
+	found, last int   // the locks in this pass, and in the last complete pass
 	complete    bool
 	due         time.Time
 }
 
-// countOthers continues the scans of the other databases within a limit, notes the counts
-// in the progress of s, and returns the server time that it took. A failure only leaves
-// the counts unknown.
+// countOthers continues the scans of the other databases within a limit, and returns the server time that they took. It
+// stores the numbers of locks in s.Databases. A failure only leaves those numbers unknown.
 func (srv *server) countOthers(
 	ctx context.Context, s *scanState, f *store.Find, limit store.Limit, retry bool,
 ) (spent time.Duration) {

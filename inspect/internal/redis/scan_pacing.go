@@ -13,32 +13,34 @@ import (
 )
 
 const (
-	// A round trip of up to maxUntimed measures the server's work well enough. In a longer one, jitter or the
-	// transfer hides it.
+	// Up to a round trip of maxUntimed, the time of a reply shows the server's work well enough. Beyond that, jitter
+	// and the transfer hide the work, so SCAN is sent between two TIME commands.
 	maxUntimed = 2 * time.Millisecond
-	// A page blocks the server, and is to take at most 10 ms. pageTime is less, since it applies to the fastest
-	// of the recent pages.
+	// A page (one SCAN) blocks the server, and should take at most 10 ms. pageTime is lower, since it is compared with
+	// the fastest of the recent pages.
 	pageTime = 8 * time.Millisecond
 	// These bound the COUNT of a page, and how much larger it is than the one before.
 	minPageKeys, maxPageKeys, pageGrowth = 100, 25_000, 5
-	// The pages of all nodes share one link with the reads of locks. On a slow link they have urgentPageBytes
-	// together while a user waits, and else backgroundPageBytes. They shrink if they take longer than maxTransfer.
+	// These are the sizes of a page's reply on a slow link, which the pages of all nodes share with the reads of locks.
+	// While a user waits, all nodes together get urgentPageBytes. Otherwise a page has backgroundPageBytes.
+	// Pages shrink if their transfer takes longer than maxTransfer.
 	urgentPageBytes, backgroundPageBytes = 128 << 10, 32 << 10
 	maxTransfer                          = 250 * time.Millisecond
-	// Among more than largeKeyspace keys, the first pass of a Watch has pages of at least firstPages times
-	// the usual size: by default 2,000 keys, or about 2 ms of the server's time.
+	// Among more than largeKeyspace keys, the first pass of a Watch has pages of at least firstPages times the usual
+	// size. By default that is 2,000 keys, or about 2 ms of the server's time.
 	largeKeyspace, firstPages = 100_000, 4
 	// singleScanShare is the share of the server's time for a scan that is not repeated.
 	singleScanShare = 0.5
 	// A scan that is not repeated needs no pause until it has used shortScan of the server's time. Later it pauses
 	// for at least shortestPause, since timers are not exact.
 	shortScan, shortestPause = 50 * time.Millisecond, 10 * time.Millisecond
-	// A server without idle time gives scans 1/saturatedDivisor of their share. That is checked every cpuInterval.
+	// On a saturated server, a scan's share is divided by saturatedDivisor. The server's CPU use is read every
+	// cpuInterval.
 	saturatedDivisor, cpuInterval = 3, 500 * time.Millisecond
 )
 
-// urgentBytes is the size of a server's pages on a slow link while a user waits. The servers share what the link
-// delivers in a round trip. Smaller pages would leave a distant link idle.
+// urgentBytes is the size of one server's page on a slow link while a user waits. The servers share urgentPageBytes, or
+// what the link delivers in one round trip if that is more. Smaller pages would leave a distant link idle.
 func (srv *server) urgentBytes() int64 {
 	together := max(urgentPageBytes, int64(srv.shortestRTT()/slowLinkPerByte))
 	return min(urgentPageBytes, together/srv.of.serverCount())
@@ -48,7 +50,7 @@ func (srv *server) urgentBytes() int64 {
 type recentPages struct {
 	perKey [4]time.Duration // server time, the newest first
 
-	// Of the newest.
+	// These describe the newest page.
 	count, bytes int64
 	roundTrip    time.Duration
 	outside      time.Duration // the part of its round trip that was not the server's work
@@ -65,7 +67,8 @@ func (r *recentPages) add(one *page) {
 	r.timed = one.timed
 }
 
-// costPerKey takes the fastest page, since a busy machine can only lengthen a measurement.
+// costPerKey returns the server time per key of the fastest recent page, since a busy machine can only lengthen a
+// measurement.
 func (r *recentPages) costPerKey() time.Duration {
 	least := r.perKey[0]
 	for _, cost := range r.perKey {
@@ -90,13 +93,13 @@ type allowance struct {
 // pacer sizes the pages of all passes of one scan, and spaces them. It is safe for concurrent use.
 type pacer struct {
 	server *server
-	// replaced ends the readers of a scan that no poll continues.
+	// replaced says that the Watch has begun another scan. That ends the background readers of this one.
 	replaced atomic.Bool
 
 	mu sync.Mutex
 	allowance
 	meter     linkMeter
-	free      time.Time // when the server time used so far is within the share
+	free      time.Time // the earliest time at which the next page stays within the share
 	cpu       cpuReading
 	cpuAsked  time.Time
 	saturated bool
@@ -108,7 +111,7 @@ func (p *pacer) allow(a allowance) {
 	p.allowance = a
 }
 
-// request returns the next page of a pass.
+// request returns the SCAN for the next page of a pass.
 func (p *pacer) request(of *pass) pageRequest {
 	facts := p.server.known()
 	p.mu.Lock()
@@ -129,7 +132,7 @@ func (p *pacer) request(of *pass) pageRequest {
 	return r
 }
 
-// size returns the COUNT that follows some pages.
+// size returns the COUNT of the next page, from what the last pages have cost.
 func (p *pacer) size(last *recentPages) int64 {
 	perKey := last.costPerKey()
 	count := min(int64(p.timePerPage()/perKey), pageGrowth*last.count, maxPageKeys)
@@ -157,7 +160,7 @@ func (p *pacer) bytesPerPage(last *recentPages) int64 {
 	return min(allowed, last.bytes*int64(maxTransfer)/int64(took))
 }
 
-// measure takes note of how long a page took to arrive.
+// measure updates the estimate of the link's speed from the time that a page took to arrive.
 func (p *pacer) measure(one *page) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -170,8 +173,8 @@ func (p *pacer) link() link {
 	return p.meter.link(p.server.shortestRTT())
 }
 
-// charge counts server time against the share, and returns how long the work must wait for earlier work. A negative
-// time corrects an earlier estimate.
+// charge counts server time against the share, and returns how long this work must wait so that earlier work stays
+// within the share. A negative time corrects an earlier estimate.
 func (p *pacer) charge(server time.Duration, began time.Time) (wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -187,8 +190,8 @@ func (p *pacer) charge(server time.Duration, began time.Time) (wait time.Duratio
 	return wait
 }
 
-// slowDown takes note of the server's load, and postpones all passes by as long as a reply was late. Either the
-// server or the link is then busy with something else.
+// slowDown records whether the server is saturated. If a page's reply was late, it also postpones all passes by that
+// delay, since the server or the link is then busy with other work.
 func (p *pacer) slowDown(one *page) {
 	rtt := p.server.shortestRTT()
 	late := one.roundTrip - one.server - rtt
@@ -217,12 +220,13 @@ func (p *pacer) debt() time.Duration {
 	return p.free.Sub(p.server.Now())
 }
 
-// passTime is how long a pass would take if only its share of the server's time limited it, and if only the link did.
+// passTime has two estimates of how long a pass takes. byShare assumes that only its share of the server's time limits
+// it, and byLink that only the network does.
 type passTime struct{ byShare, byLink time.Duration }
 
 func (t passTime) total() time.Duration { return max(t.byShare, t.byLink) }
 
-// estimate is for a pass with a pattern over so many keys.
+// estimate returns how long a pass with a pattern takes over the given number of keys.
 func (p *pacer) estimate(pattern string, keys int64) passTime {
 	l := p.link()
 	p.mu.Lock()
@@ -266,7 +270,8 @@ func (srv *server) allowanceOf(s *scanState, f *store.Find) allowance {
 	return a
 }
 
-// account charges a page that a poll has fetched, and the reads that filtered its names, without dlock's own stalls.
+// account charges the server time of a page that a poll has fetched, and of the reads that filtered its names. stalled
+// is how long this process did not run, which is not charged.
 func (s *scanState) account(one *page, reads, stalled time.Duration, sent time.Time) {
 	used := one.server + reads
 	if !one.timed {
@@ -281,7 +286,8 @@ func (s *scanState) account(one *page, reads, stalled time.Duration, sent time.T
 	}
 }
 
-// isPaced reports whether some pass waits for the pacer. The limits of its polls pace the rest of a Watch.
+// isPaced reports whether pages are charged to the pacer. A Watch needs that only while a background reader runs, since
+// each poll has its own time limit.
 func (s *scanState) isPaced() bool {
 	if s.isRepeated {
 		isReading := func(m *matchedPass) bool { return m.reader.isRunning() }
@@ -299,7 +305,8 @@ func (s *scanState) pause(ctx context.Context) error {
 	return store.Sleep(ctx, debt)
 }
 
-// fetchPaced reserves the server time of a page beforehand, so that concurrent passes take turns.
+// fetchPaced waits until the share allows the next page, and fetches it. It charges the expected server time before it
+// waits, so that concurrent passes take turns.
 func fetchPaced(ctx context.Context, from *server, pace *pacer, of *pass) (*page, error) {
 	request := pace.request(of)
 	expected := time.Duration(request.count) * of.recent.costPerKey()

@@ -14,8 +14,8 @@ type cpuReading struct {
 	seconds float64
 }
 
-// readCPU parses the reply to INFO cpu. It prefers the main thread, which runs all commands. With I/O threads,
-// that of Valkey spins while it has no work, so only its active time shows the load.
+// readCPU parses the reply to INFO cpu. It prefers the main thread, which runs all commands. With I/O threads, Valkey's
+// main thread spins while it has no work, so only its active time shows the load.
 func readCPU(info string, at time.Time) cpuReading {
 	var process, mainThread, active float64
 	for name, value := range node.InfoFields(info) {

@@ -2,17 +2,19 @@ package redis
 
 import "time"
 
-// The costs in this file grow steadily with the round trip, so that no distance has a mode of its own.
+// This file estimates the cost of the network link to a server. Each estimate grows steadily with the round-trip time,
+// so that no threshold separates near servers from far ones.
 
 const (
-	// A link is assumed to deliver bytesPerTrip in each round trip, as a new TCP connection does, but to need at
-	// most slowLinkPerByte. The sizes of pages and batches are stated for such a slow link.
+	// A link is assumed to deliver bytesPerTrip in each round trip, as a new TCP connection does. No link is assumed to
+	// need more than slowLinkPerByte for a byte. The sizes of pages and batches in this package are for such a slow
+	// link.
 	bytesPerTrip, slowLinkPerByte = 10_000, time.Microsecond
 	// bytesPerName is the usual size of a key's name in a reply.
 	bytesPerName = 40
 	// The transfer of fewer than measurableBytes is hidden by jitter.
 	measurableBytes = 8 << 10
-	// The fastest of fewer than measurablePages may still be one that a busy machine has delayed.
+	// A measurement needs measurablePages pages. With fewer, a busy machine may have delayed even the fastest.
 	measurablePages = 4
 )
 

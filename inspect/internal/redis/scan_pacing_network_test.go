@@ -8,8 +8,8 @@ import (
 	"dlock/demo/lab/labtest"
 )
 
-// sweep measures a time at distances from 0.1 to 300 ms, on a fast and on a slow link. A nearer server may take at most
-// slack longer than any farther one.
+// sweep measures how long run takes at round-trip times from 0.1 to 300 ms, on a fast and on a slow link. A nearer
+// server may take at most slack longer than any farther one.
 func sweep(t *testing.T, keys int, slack time.Duration, run func(*testing.T, *simulatedServer)) {
 	// A fast link carries all names, which is slow to simulate.
 	links := labtest.Size([]time.Duration{time.Microsecond}, []time.Duration{time.Microsecond, 10 * time.Nanosecond})

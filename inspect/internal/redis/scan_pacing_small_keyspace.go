@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// A pass over up to smallKeyspace keys takes a server some milliseconds, so on a busy machine its measured time is
-// mostly that of other processes. It counts against the budget only once all passes have been slow for busyMoment.
+// A pass over up to smallKeyspace keys takes a server only milliseconds. On a busy machine, its measured time is mostly
+// that of other processes. A slow measurement therefore delays the next pass only if all passes of the last busyMoment
+// were slow.
 const (
 	smallKeyspace = 10_000
 	busyMoment    = 10 * time.Second
@@ -20,13 +21,13 @@ type timedPass struct {
 	spent   time.Duration
 }
 
-// charge adds a pass over so many keys, and returns the server time that decides when the next one is due.
-// keys is 0 if the number is unknown.
+// charge adds a pass, and returns the server time that decides when the next pass is due. keys is the size of the
+// database, or 0 if that is unknown.
 func (r *recentPasses) charge(last timedPass, keys int64) time.Duration {
 	if keys <= 0 || keys > smallKeyspace {
 		return last.spent
 	}
-	if *r == nil { // the first pass may be the slow one
+	if *r == nil { // a slow first pass is compared with an estimate
 		expected := max(pageFloor, time.Duration(keys)*scanCost)
 		*r = recentPasses{{last.started, expected}}
 	}

@@ -20,12 +20,12 @@ type pass struct {
 	recent  recentPages
 }
 
-// start goes back to cursor 0. What is known of the cost of pages stays.
+// start begins the pass again at cursor 0. It keeps the measured cost of recent pages.
 func (p *pass) start(now time.Time) {
 	*p = pass{pattern: p.pattern, recent: p.recent, running: true, started: now}
 }
 
-// match sets the pattern of the following pages, on which their cost depends.
+// match sets the pattern of the following pages. A new pattern drops the measured cost of pages, which depends on it.
 func (p *pass) match(pattern string) {
 	if pattern != p.pattern {
 		p.pattern = pattern
@@ -45,7 +45,8 @@ func (p *pass) advance(one *page) {
 	}
 }
 
-// percent estimates the progress of a running pass over so many keys. It is 0 if their number is unknown.
+// percent estimates the progress of a running pass. keys is the size of the database; if that is unknown (0), so is the
+// result.
 func (p *pass) percent(keys int64) int {
 	if keys == 0 {
 		return 0
@@ -91,7 +92,7 @@ type page struct {
 var errBadPage = errors.New("invalid reply to SCAN")
 
 const (
-	// pageFloor is the least server time charged for a page, since round trip minus latency is an estimate.
+	// pageFloor is the least server time charged for a page, since a round trip minus the latency can come out as zero.
 	pageFloor = 50 * time.Microsecond
 	// nameFraming is about how many bytes the protocol adds to a name.
 	nameFraming = 7
@@ -128,7 +129,8 @@ func (r pageRequest) read(replies []*redis.Cmd, roundTrip, network time.Duration
 	return one, nil
 }
 
-// readTiming ignores impossible times: a proxy may reply to TIME itself, and a clock may be stepped.
+// readTiming takes the page's server time from the replies to TIME. It ignores impossible times, since a proxy may
+// reply to TIME itself, and a clock may be stepped.
 func (r pageRequest) readTiming(one *page, replies []*redis.Cmd) {
 	const leastPerKey = 20 * time.Nanosecond
 	before, hasBefore := readTime(replies[0].Val())

@@ -5,14 +5,15 @@ import (
 	"time"
 )
 
-// This file chooses the passes of a scan. One main pass is the authority on which keys exist. If that needs all names
-// and is slow, matched passes run ahead of it. Matching saves round trips and bytes, but none of the server's time.
+// This file chooses the passes of a scan and their patterns. One main pass decides which keys exist. If it needs all
+// names and is slow, matched passes (SCAN with MATCH) run ahead of it to find locks sooner.
+// Matching saves round trips and bytes, but none of the server's time.
 
 const (
-	// A pass over all names needs no help if it ends within soon, which is well within a run of dlock why.
+	// No matched pass is started if the main pass will end within soon, which is well within a run of dlock why.
 	soon = 8 * time.Second
-	// A survey only serves a hint, so it may lengthen a scan to surveyTime or by surveyDelay, or bring surveyNames
-	// over a slow link.
+	// A [survey] only produces a hint, so its cost is bounded. It may lengthen a scan to surveyTime, or by surveyDelay.
+	// In a Watch it may fetch surveyNames names over a slow link.
 	surveyTime, surveyDelay, surveyNames = 4 * time.Second, 2 * time.Second, 50_000
 	// surveyEvery is how often a Watch counts the locks that do not match.
 	surveyEvery = time.Minute
@@ -21,8 +22,8 @@ const (
 // isMuchFaster leaves a margin for the error of an estimate.
 func isMuchFaster(one, other time.Duration) bool { return one < other/3*2 }
 
-// needsAllNames reports whether no pattern can stand for the keys that the scan is to find. A search with a
-// survey makes do with the names of that, since the survey reports what it has left out.
+// needsAllNames reports whether the scan must fetch all names, because no narrower pattern matches all keys that it is
+// to find. A search with a survey may use the survey's pattern instead, since it then reports that names were left out.
 func (srv *server) needsAllNames(s *scanState) bool {
 	reportsAll := srv.Scanned != nil && !srv.NamesOnly
 	return s.discover && !s.survey.running || reportsAll || s.covering == allNames
@@ -57,20 +58,20 @@ func (srv *server) mainPattern(s *scanState) string {
 	return s.covering
 }
 
-// canSurveyAllNames reports whether a hint is worth the names of so many keys.
+// canSurveyAllNames reports whether fetching the names of this many keys is cheap enough for a survey.
 func (s *scanState) canSurveyAllNames(keys int64) bool {
 	withNames := s.pacer.estimate(allNames, keys).total()
 	switch {
 	case withNames <= surveyTime:
 		return true
-	case s.isRepeated: // no user waits for it
+	case s.isRepeated: // no user waits for the survey of a Watch
 		return keys <= s.pacer.link().scale(surveyNames)
 	}
 	return withNames-s.pacer.estimate(s.covering, keys).total() <= surveyDelay
 }
 
-// countingPattern returns the pattern with which the locks of another database are counted. anyName includes those
-// that match no glob.
+// countingPattern returns the pattern with which the locks of another database are counted. anyName says that locks
+// which match no glob count too.
 func countingPattern(l link, globs []string, anyName bool, keys int64) string {
 	switch {
 	case !anyName:
@@ -81,9 +82,10 @@ func countingPattern(l link, globs []string, anyName bool, keys int64) string {
 	return allNames
 }
 
-// readsAhead reports whether the main pass goes on between polls. A user waits for the first one.
+// readsAhead reports whether the main pass goes on between polls. Only a long first pass does, since a user waits for
+// it.
 func (srv *server) readsAhead(s *scanState) bool {
-	const worthAConnection = 5000 // keys on a slow link
+	const worthAConnection = 5000 // the fewest remaining keys that justify a second connection on a slow link
 	keys := srv.expectedKeys(&s.pass)
 	takesManyPolls := keys > largeKeyspace || keys-s.visited > s.pacer.link().scale(worthAConnection)
 	return s.Passes == 0 && takesManyPolls
@@ -102,8 +104,9 @@ func matchedPatterns(s *scanState) (patterns []string) {
 	return patterns
 }
 
-// suspendsMainPass reports whether the matched passes have the link to themselves. The main pass goes on if one of them
-// has failed or matches too many names, since nothing else would find those locks.
+// suspendsMainPass reports whether the main pass pauses, so that the matched passes have the network to themselves. It
+// does not pause if a matched pass has failed or matches too many names, since nothing else would find that pass's
+// locks.
 func (s *scanState) suspendsMainPass() bool {
 	if !s.wantsOnlyLocks || len(s.matched) == 0 || s.pages == 0 {
 		return false
@@ -136,7 +139,8 @@ func (srv *server) isWorthMatching(s *scanState, pattern string) bool {
 		return false
 	}
 
-	// The passes compete for one share of the server's time, as far as the link lets the main pass use it.
+	// All passes use one share of the server's time. A main pass that the link slows down leaves more of it to the
+	// others.
 	shareInUse := float64(main.byShare) / float64(max(1, main.total()))
 	matched := s.pacer.estimate(pattern, keysLeft)
 	matched.byShare += time.Duration(float64(matched.byShare) * shareInUse * float64(len(s.matched)))

@@ -9,22 +9,23 @@ import (
 	"dlock/inspect/store"
 )
 
-// maxMatchedNames ends a matched pass whose pattern leaves out too little to be of use.
+// A matched pass ends after maxMatchedNames names, since its pattern then leaves out too little to save time.
 const maxMatchedNames = 20_000
 
-// matchedPass runs ahead of a slow pass over all names. It says which keys to read sooner, and once it has ended,
-// that any other lock under the globs is new.
+// matchedPass is a SCAN with a MATCH pattern, which runs ahead of a slow main pass over all names. It finds locks
+// sooner. Once it has ended, any lock that matches the globs and that it has not found is known to be new.
 type matchedPass struct {
 	pass
 	reader   pageReader
-	names    int  // of this pass
+	names    int  // how many names this pass has returned
 	complete bool // some pass has reached its end
 	nextDue  time.Time
-	// coversFrom is the start of this pass, or of the main one if that has had its first names.
+	// coversFrom is the time since which a key must have existed to be found for certain. It is the start of this pass,
+	// or that of the main pass if this one began at the main pass's cursor.
 	coversFrom time.Time
 }
 
-// startReaders lets the passes of a Watch go on until the next poll.
+// startReaders starts the background readers, which continue the passes of a Watch until the next poll.
 func (srv *server) startReaders(ctx context.Context, s *scanState, f *store.Find) {
 	if !s.running || s.pages == 0 {
 		return
@@ -60,7 +61,7 @@ func (m *matchedPass) stop() {
 	m.running = false
 }
 
-// stopReaders ends all work between polls.
+// stopReaders stops the background readers of the main pass and of all matched passes.
 func (s *scanState) stopReaders() {
 	s.reader.stop()
 	for _, m := range s.matched {
@@ -68,7 +69,8 @@ func (s *scanState) stopReaders() {
 	}
 }
 
-// takeMatched returns the locks that the matched passes have found since the last poll, also with an error.
+// takeMatched returns the locks that the matched passes have found since the last poll. With an error, it returns what
+// it has found until then.
 func (srv *server) takeMatched(ctx context.Context, c *cost, s *scanState) (found []string, err error) {
 	for _, m := range s.matched {
 		pages, names := m.reader.take(srv.Now())
@@ -98,7 +100,7 @@ func (srv *server) takeMatched(ctx context.Context, c *cost, s *scanState) (foun
 	return found, nil
 }
 
-// recordMatchedPass follows the end of a matched pass.
+// recordMatchedPass updates MatchBegan after a matched pass has ended, if its pattern covers all globs.
 func (s *scanState) recordMatchedPass(m *matchedPass) {
 	coversGlobs := m.pattern != lockNames || areLockNames(s.patterns)
 	if coversGlobs && m.coversFrom.After(s.MatchBegan) {
@@ -106,14 +108,15 @@ func (s *scanState) recordMatchedPass(m *matchedPass) {
 	}
 }
 
-// isMatched reports whether the pass of [store.Request.Matched] would have reported a key, whatever it stores.
+// isMatched reports whether a complete matched pass would have listed a key by its name alone. See
+// [store.Request.Matched].
 func (srv *server) isMatched(key string, globs []string) bool {
 	matches := func(glob string) bool { return glob != allNames && dialect.GlobMatches(glob, key) }
 	return srv.of.libraries.Expects(key) && slices.ContainsFunc(globs, matches)
 }
 
-// matchedPercents returns how far the scan has come with the names that match the globs, and with those that contain
-// the word lock.
+// matchedPercents returns the scan's progress in percent: for the names that match the globs, and for the names that
+// contain the word lock.
 func (srv *server) matchedPercents(s *scanState) (globs, word int) {
 	globs = s.Percent
 	word = s.Percent

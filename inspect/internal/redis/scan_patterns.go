@@ -11,7 +11,7 @@ const (
 	lockNames = "*[Ll][Oo][Cc][Kk]*"
 )
 
-// areLockNames reports whether lockNames matches all that the globs do.
+// areLockNames reports whether the pattern lockNames matches every name that the globs match.
 func areLockNames(globs []string) bool {
 	for _, glob := range globs {
 		if !strings.Contains(strings.ToLower(firstLiteral(glob)), "lock") {
@@ -21,8 +21,9 @@ func areLockNames(globs []string) bool {
 	return true
 }
 
-// coveringPattern returns one pattern that matches all that the globs do, and few other names: [jl]o[bc][:k]* for
-// job:* and lock:*. A pass costs the server about the same whatever it matches, so one serves all globs.
+// coveringPattern returns one pattern that matches every name that the globs match, and few others. For job:* and
+// lock:* it is [jl]o[bc][:k]*.
+// A pass costs the server about the same whatever its pattern, so one pass for all globs is cheaper than one for each.
 func coveringPattern(globs []string) string {
 	switch len(globs) {
 	case 0:
@@ -74,7 +75,7 @@ func anyCharacterAt(literals []string, at int) string {
 	switch {
 	case len(distinct) == 1:
 		return distinct
-	case strings.ContainsAny(distinct, "^-"): // which are special in a class
+	case strings.ContainsAny(distinct, "^-"): // these characters are special in a [class]
 		return "?"
 	}
 	return "[" + distinct + "]"

@@ -12,14 +12,14 @@ import (
 // Other databases get 1/othersShare of a poll's scan time while the inspected one is being scanned.
 const othersShare = 4
 
-// discover finds names for one poll: by the scan if that is due, and in a Watch by tracking. With an error it returns
-// what it has found until then.
+// discover finds the names of locks for one poll. It continues the scan if that is due, and in a Watch adds the keys
+// that tracking has reported. With an error, it returns what it has found until then.
 func (srv *server) discover(
 	ctx context.Context, r *report, s *scanState, f *store.Find, retry bool,
 ) (names []string, companions []evidence.Sighting, err error) {
 	c := &r.cost
 	if !s.survey.last.IsZero() && s.survey.last.Before(srv.known().Restarted) {
-		// The count is of keys that the restart may have lost.
+		// The server has restarted since the survey, and may have lost the keys that were counted.
 		s.Others = 0
 		s.Outside = 0
 		s.survey.last = time.Time{}
@@ -76,7 +76,8 @@ func (srv *server) discover(
 	return union(names, locks), append(companions, more...), err
 }
 
-// scanOtherDatabases returns the limit that is left for the inspected one. due says that it is being scanned too.
+// scanOtherDatabases counts the locks of the other databases, and returns the limit that is left for the inspected one.
+// due says that this poll scans the inspected database too.
 func (srv *server) scanOtherDatabases(ctx context.Context, s *scanState, f *store.Find, due, retry bool) store.Limit {
 	s.Counting = false
 	if !f.OtherDatabases {
@@ -97,6 +98,8 @@ func (srv *server) scanOtherDatabases(ctx context.Context, s *scanState, f *stor
 	return left
 }
 
+// lacksFirstSurvey reports whether the first pass has ended without a survey, so that a second pass must follow at
+// once.
 func (srv *server) lacksFirstSurvey(s *scanState) bool {
 	if s.Passes != 1 || !s.survey.last.IsZero() {
 		return false

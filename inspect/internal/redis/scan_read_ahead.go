@@ -16,8 +16,9 @@ const (
 	firstReaderPause, maxReaderPause = time.Second, time.Minute
 )
 
-// pageReader fetches the pages of a pass between polls, on a connection of its own. It works on a copy of the pass,
-// and the poll advances the original. So it may stop at any time without losing anything, and it does so on any error.
+// pageReader fetches the pages of a pass between polls, on a connection of its own. It works on a copy of the pass, and
+// only the poll advances the original. The reader can therefore stop at any time without losing a name, and it stops on
+// any error.
 type pageReader struct {
 	pages   chan *page // nil while it is not running
 	cancel  context.CancelFunc
@@ -37,7 +38,7 @@ type readerJob struct {
 	maxIdle time.Duration // a reader ends if no page is taken for so long
 }
 
-// start does nothing while the reader runs or pauses.
+// start begins to fetch pages from a pass's cursor. It does nothing while the reader runs, or pauses after a failure.
 func (r *pageReader) start(ctx context.Context, job readerJob, from pass) {
 	if r.isRunning() || job.pacer.server.Now().Before(r.nextTry) {
 		return
@@ -47,7 +48,7 @@ func (r *pageReader) start(ctx context.Context, job readerJob, from pass) {
 	go job.read(ctx, from, r.pages)
 }
 
-// stop drops the pages that were not taken.
+// stop ends the reader, and drops the pages that were not taken.
 func (r *pageReader) stop() {
 	if r.isRunning() {
 		r.cancel()
@@ -112,8 +113,8 @@ func (j readerJob) read(ctx context.Context, at pass, pages chan<- *page) {
 	}
 }
 
-// withOwnConnection returns a server of the same server whose commands do not queue behind those of polls. The caller
-// closes its node.
+// withOwnConnection returns a second value for the same server, whose commands do not queue behind those of polls. The
+// caller closes its node.
 func (srv *server) withOwnConnection() (*server, error) {
 	n, err := srv.node.Duplicate()
 	if err != nil {
@@ -122,8 +123,9 @@ func (srv *server) withOwnConnection() (*server, error) {
 	return &server{name: srv.name, node: n, of: srv.of, Options: srv.Options, facts: srv.known()}, nil
 }
 
-// connectsTo connects, so that this does not count as a slow page. It also compares the run ID, if that is known, since a
-// load balancer may send each connection to another server.
+// connectsTo opens the connection, so that connecting does not count as a slow page. It reports whether the server has
+// the given run ID, since a load balancer may send each connection to another server. Any server will do if runID is
+// "".
 func (srv *server) connectsTo(ctx context.Context, runID string) bool {
 	if runID == "" {
 		return srv.ping(ctx, new(cost)) == nil

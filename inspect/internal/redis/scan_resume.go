@@ -7,10 +7,10 @@ import (
 	"dlock/inspect/store"
 )
 
-// cursorOrigin identifies the server process that a cursor is from. On any other, a pass would skip keys.
+// cursorOrigin identifies the server process that a cursor is from. On any other process, the pass would skip keys.
 type cursorOrigin struct {
 	runID       string // "" if it is unknown
-	connections int64  // the node's count when runID was last confirmed
+	connections int64  // the node's number of connections when runID was last confirmed
 	hadOutage   bool
 }
 
@@ -47,7 +47,8 @@ func (srv *server) isSameServer(ctx context.Context, c *cost, s *scanState) (boo
 	return srv.known().RunID == s.origin.runID, nil
 }
 
-// recordOrigin follows the first page of a longer pass. The facts that it may read also serve to size the pages.
+// recordOrigin records which server process a pass's cursor is from. It is called after the first page of a pass that
+// has more. The facts that it may read also serve to size the pages.
 func (srv *server) recordOrigin(ctx context.Context, c *cost, s *scanState) error {
 	if s.shared { // a feed watches for restarts itself, also between passes
 		return nil

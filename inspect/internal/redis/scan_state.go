@@ -15,21 +15,22 @@ type scanState struct {
 	scanScope
 	store.Progress
 
-	pass    // the main one
+	pass    // the main pass
 	reader  pageReader
 	matched []*matchedPass
 	// wantsOnlyLocks is [Options.OnlyLockNames] for this poll, during the first pass.
 	wantsOnlyLocks bool
-	// leavesMatches says that a search has given up on the names that match its patterns, and goes on for the others.
+	// leavesMatches says that too many names match the patterns. The search leaves those to a Stream, and goes on only
+	// for the locks with other names.
 	leavesMatches bool
 
 	pacer    *pacer
 	origin   cursorOrigin
-	restarts int // because the server was another one
+	restarts int // how often a pass began again, after a restart or failover
 	passSchedule
 
 	passNames
-	coverage coverage // of the last poll
+	coverage coverage // what tracking has covered in the last poll
 }
 
 // scanScope is what a scan is to find.
@@ -38,8 +39,8 @@ type scanScope struct {
 	patterns    []string
 	covering    string // one pattern for all of them
 	discover    bool   // see store.Find
-	giveUp      int    // likewise
-	isRepeated  bool   // by a Watch, whose polls limit it
+	giveUp      int    // see store.Find
+	isRepeated  bool   // the scan belongs to a Watch, and each poll limits its time
 	unthrottled bool
 }
 
@@ -55,18 +56,18 @@ type passSchedule struct {
 // passNames is what a scan keeps of the names that it gets.
 type passNames struct {
 	seen        *store.NameSet // the locks of this pass, or of all nodes if it is shared
-	spare       *store.NameSet // empty, from the last pass
+	spare       *store.NameSet // the emptied set of the last pass, for reuse
 	shared      bool
 	found       []string            // a reused buffer for the result of scan
 	sightings   []evidence.Sighting // possible companions that have not been checked yet
 	undelivered undelivered
 	filter      keyFilter
-	others      *otherLocks // nil except in a Watch for one key
+	others      *otherLocks // limits the other locks in a Watch for one key; otherwise nil
 	survey      survey
 	cacheSample cacheSample
 	forms       spotCheckState
 	siblings    *siblingCounter // nil unless this pass searches for isolated keys
-	named       namedSiblings   // of that pass, once it has ended
+	named       namedSiblings   // from the pass that searched for isolated keys, once it has ended
 	firstNames  *scannedNames   // nil except at the start of a Watch that discovers locks
 }
 
@@ -120,15 +121,15 @@ func (srv *server) scanFor(f *store.Find) *scanState {
 			s.matched = append(s.matched, &matchedPass{pass: pass{pattern: pattern}})
 		}
 	}
-	// The globs of a Watch can change, and the readers of its earlier scan would use a second share.
+	// A Watch begins a new scan when its globs change. The earlier scan's readers must stop, or the two scans would use
+	// twice the share of the server's time.
 	if earlier := srv.pacer.Swap(s.pacer); earlier != nil {
 		earlier.replaced.Store(true)
 	}
 	return s
 }
 
-// trackedScanFactor is how many times further apart the passes of a Watch without a screen are while
-// tracking finds the new locks.
+// While tracking finds the new locks, a Watch without a screen waits trackedScanFactor times as long between passes.
 const trackedScanFactor = 10
 
 // due reports whether a poll is to scan. background is [store.Find.Background].
@@ -140,8 +141,8 @@ func (s *scanState) due(now time.Time, background bool) bool {
 	return s.running || !now.Before(next)
 }
 
-// isOnlyACheck reports whether tracking has reported each write under the patterns since the last pass
-// began.
+// isOnlyACheck reports whether the next pass can only confirm what is known. That is so if tracking has reported each
+// write under the patterns since the last pass began.
 func (s *scanState) isOnlyACheck() bool {
 	isGapless := s.Untracked == "" && !s.Tracked.IsZero() && !s.Tracked.After(s.Began)
 	return isGapless && namesAll(s.patterns)
@@ -153,15 +154,16 @@ func namesAll(globs []string) bool {
 	return !slices.ContainsFunc(globs, func(glob string) bool { return !dialect.Names(glob) })
 }
 
-// givesUp reports whether the names exceed Find.GiveUp. A search that has read locks continues, since
-// a second search would find their idle times reset.
+// givesUp reports whether the search ends because it has found more names than Find.GiveUp. A search that has already
+// read locks goes on, since a second search would find their idle times reset.
 func (s *scanState) givesUp(found []string) bool {
 	return !s.discover && s.exceeds(found) && len(s.filter.samples) == 0
 }
 
 func (s *scanState) exceeds(found []string) bool { return s.giveUp > 0 && len(found) > s.giveUp }
 
-// leaveMatches is how a search beyond its patterns gives up. A Stream finds the keys that match them, but no others.
+// leaveMatches drops the unread names that match the patterns, after too many were found. A Stream will find those. The
+// search goes on for locks with other names, which a Stream does not find.
 func (s *scanState) leaveMatches() {
 	s.leavesMatches = true
 	s.found = slices.DeleteFunc(s.found, func(name string) bool {
@@ -196,7 +198,7 @@ func (s *scanState) begin(now time.Time, isolated bool) {
 	}
 }
 
-// finish ends a main pass over so many keys, and schedules the next.
+// finish ends a main pass, and schedules the next. keys is the size of the database.
 func (s *scanState) finish(keys int64) {
 	s.stopReaders()
 	s.running = false
@@ -220,19 +222,20 @@ func (s *scanState) finish(keys int64) {
 
 	spent := s.lastPasses.charge(timedPass{s.started, s.spent}, keys)
 	if s.pages == 1 {
-		// One late reply must not hide the new locks of a small keyspace for long. A slow
-		// server is slow in the pass before too.
+		// A pass of one page is one measurement, and a late reply must not delay the next pass for long. So the faster
+		// of the last two passes counts. A server that is really slow is slow in both.
 		spent = max(pageFloor, min(spent, s.lastSpent))
 	}
 	s.lastSpent = s.spent
 	s.Every = time.Duration(float64(spent) / s.budget)
 	s.nextDue = s.started.Add(s.Every)
 	if s.origin.hadOutage {
-		s.nextDue = time.Time{} // tracking has missed the locks of that time
+		s.nextDue = time.Time{} // the next pass is due at once, since tracking has missed the outage
 	}
 }
 
-// publishCounts reports what a pass over so many keys and the last search by forms have left out.
+// publishCounts stores in the progress how many keys the last pass and the last spot check have left out. keys is the
+// size of the database.
 func (s *scanState) publishCounts(keys int64) {
 	s.publishSurvey(keys)
 	s.Outside = max(0, s.Outside-s.forms.counts.read-s.forms.counts.capped)

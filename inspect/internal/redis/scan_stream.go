@@ -19,8 +19,8 @@ type feed struct {
 	most     int                                         // names per batch; the last page may exceed it
 	batches  chan report
 	ending   atomic.Bool
-	// runID is the server's run ID when the scan began. Without one, any connection opened after
-	// connectedAt may mean a restart.
+	// runID is the server's run ID when the scan began. If it is unknown, any connection opened after connectedAt may
+	// mean a restart.
 	runID       string
 	connectedAt time.Time
 	restarts    int // possible restarts so far
@@ -31,10 +31,11 @@ type feed struct {
 const concurrentBatches = 3
 
 const (
-	// batchTime bounds the scan for one batch, however few names it finds: other nodes may be waiting.
+	// batchTime bounds how long the scan for one batch takes, however few names it finds. The Stream may be waiting for
+	// this batch before it reads those of other nodes.
 	batchTime = time.Second
-	// maxRestarts bounds how often a scan starts over after a possible restart. Behind a proxy that keeps
-	// closing connections it would never end; it is then reported as incomplete.
+	// maxRestarts bounds how often a scan starts over after a possible restart. Behind a proxy that keeps closing
+	// connections, the scan would otherwise never end. At this limit it is reported as incomplete.
 	maxRestarts = 10
 )
 
@@ -60,7 +61,7 @@ func newFeed(srv *server, find store.Find, seen *store.NameSet) *feed {
 	f.scan.survey.wanted = find.Survey
 	f.scan.unthrottled = find.Budget >= 1
 	if f.scan.unthrottled && int64(f.most) >= 2*srv.ScanCount {
-		// Fewer, larger pages, since each one queues behind the reads of earlier batches.
+		// The pages are larger and so fewer, since each one queues behind the reads of earlier batches.
 		f.scan.pacer.count *= 2
 	}
 	return f
@@ -121,8 +122,8 @@ func (f *feed) runUnthrottled(ctx context.Context) {
 	}
 }
 
-// End stops the feed of an unreachable node, and returns the names that it has found but not
-// delivered: the feeds of other nodes skip them.
+// End stops the feed of an unreachable node, and returns the names that it has found but not delivered. The feeds of
+// other nodes skip those names, so the caller must read them.
 func (f *feed) End() []string {
 	f.ending.Store(true)
 	var names []string

@@ -14,7 +14,7 @@ import (
 	"dlock/lockcore/node"
 )
 
-// startServer starts a node with so many locks, and returns what asks it.
+// startServer starts a node with the given number of locks, and returns the [server] that queries it.
 func startServer(t *testing.T, c lab.Config, locks int) (*server, *lab.Node, *redis.Client) {
 	t.Helper()
 	c.Nodes = 1
@@ -46,8 +46,7 @@ func feedOf(srv *server, glob string, budget float64) *feed {
 		}}, store.NewNameSet())
 }
 
-// Only locks that are listed count as listed, however the names are looked for: what is
-// left of others is reported.
+// A stream remembers only the names that it lists, whatever the globs are.
 func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
 	srv, _, client := startServer(t, lab.Config{Kind: lab.Embedded}, 1)
 	client.Set(t.Context(), "jobs", "token", time.Hour)
@@ -60,8 +59,7 @@ func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
 	}
 }
 
-// The consumer of the locks may let them wait, as a pager does. What has ended by then is
-// not handed on as if it were there.
+// The consumer may let a batch wait, as a pager does. A lock that has ended by then must not be reported as held.
 func TestBatchesThatWaitedAreReadAgain(t *testing.T) {
 	srv, _, client := startServer(t, lab.Config{Kind: lab.Embedded}, 2)
 	feed := feedOf(srv, "lock:*", 1)
@@ -85,7 +83,7 @@ func TestBatchesThatWaitedAreReadAgain(t *testing.T) {
 	}
 }
 
-// Where a server does not tell which run it is, a restart is known by its connections.
+// If a server reports no run ID, a new connection counts as a possible restart.
 func TestStreamLosesNothingInARestartWithoutInfo(t *testing.T) {
 	const many = 40_000
 	srv, server, _ := startServer(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, many)
@@ -98,7 +96,7 @@ func TestStreamLosesNothingInARestartWithoutInfo(t *testing.T) {
 			}
 		}
 		r := feed.find(t.Context())
-		if r.Err != nil && batches != 8 { // a connection may break off with a word
+		if r.Err != nil && batches != 8 { // the restart may fail one batch
 			t.Fatal(r.Err)
 		}
 		found += len(r.Answers)
@@ -109,7 +107,7 @@ func TestStreamLosesNothingInARestartWithoutInfo(t *testing.T) {
 	}
 }
 
-// Something on the way may close connections all the time.
+// A proxy may keep closing connections, and the scan must still end.
 func TestFeedEndsThoughConnectionsDoNotLast(t *testing.T) {
 	srv, _, _ := startServer(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, 10)
 	feed := feedOf(srv, "lock:*", 1)

@@ -2,17 +2,18 @@ package redis
 
 import "time"
 
-// survey counts the names that do not match the globs, in some passes of a scan.
+// survey counts the names that do not match the globs, so that dlock can hint at locks that the user has not selected.
+// Only some passes of a scan have a survey.
 type survey struct {
 	wanted bool
 	last   time.Time // when the last pass with a survey began
 
-	// Of this pass.
+	// These fields are reset for each pass.
 	running         bool
-	narrowed        bool // the server has left out some names
-	givenUp         bool // it has left out names that contain the word lock
+	narrowed        bool // a page had a MATCH pattern, so some names were not seen
+	givenUp         bool // that pattern also hid names that contain the word lock
 	inside, outside int
-	others          int // the names outside that look like locks
+	others          int // the names that match no glob but look like locks
 }
 
 func (s *survey) begin(now time.Time) {
@@ -26,7 +27,7 @@ func (s *survey) recordPattern(pattern string) {
 	s.givenUp = s.givenUp || pattern != allNames && pattern != lockNames
 }
 
-// publishSurvey reports the counts of a pass over so many keys.
+// publishSurvey stores the survey's counts in the progress. keys is the size of the database.
 func (s *scanState) publishSurvey(keys int64) {
 	if s.discover {
 		s.Outside = s.survey.outside
@@ -44,6 +45,6 @@ func (s *scanState) publishSurvey(keys int64) {
 		s.Outside = max(s.Outside, int(keys)-s.survey.inside)
 	}
 	if s.Unsurveyed {
-		s.Others = 0 // a count from the first pages would pass for the whole
+		s.Others = 0 // a count of only the first pages would be taken for the total
 	}
 }

@@ -21,10 +21,10 @@ import (
 // server is the [store.Server] for one Redis server. It sends the scans, reads and releases, and remembers what
 // they showed about the server, such as its round-trip time and the commands that it rejects.
 //
-// Its name and node are fixed once it is in use: when another server becomes the primary, the [deployment]
-// replaces the server. Concurrent requests share it and update what it remembers; mu guards the fields below it.
+// Its name and node are fixed once it is in use. When another server becomes the primary, the [deployment] makes a new
+// value. Concurrent requests share one value, and mu guards the fields below it.
 type server struct {
-	others atomic.Pointer[otherLocks] // of the scan of a Watch
+	others atomic.Pointer[otherLocks] // the limit on other locks in a Watch for one key, or nil
 
 	name string
 	node *node.Node
@@ -33,15 +33,16 @@ type server struct {
 	companions companionCache // keys that were recently confirmed to be companions
 	// broken is why the node has no server yet, nil if it has one.
 	broken error
-	// unreached is the error of the lookup just before the first request, which need not time out again.
+	// unreached is the error of a lookup that failed just before the first request. That request returns it at once,
+	// instead of waiting for the same timeout.
 	unreached atomic.Pointer[error]
-	// redirected marks the target of a redirect, from which only ASK is followed. asking marks the target
-	// of an ASK, whose commands need ASKING.
+	// redirected marks a server that a MOVED or ASK reply has named. From there, only an ASK is followed further.
+	// asking marks the target of an ASK, whose commands must each follow an ASKING.
 	redirected, asking bool
 
 	tracking trackingPolicy
 	counter  databaseCounter
-	pacer    atomic.Pointer[pacer] // of the latest scan of a Watch
+	pacer    atomic.Pointer[pacer] // the pacer of a Watch's latest scan
 	releases store.Batcher[*redis.Cmd, struct{}]
 	// firstReads has an evidence.Sample by key, see [server.keepFirstRead].
 	firstReads sync.Map
@@ -119,7 +120,7 @@ func (srv *server) denied() (all, removed []string) {
 	for _, command := range slices.Sorted(maps.Keys(srv.refused)) {
 		if !strings.Contains(srv.refused[command], unknownCommand) {
 			all = append(all, command)
-		} else if command != "HPTTL" { // without it no field expires, so nothing is missed
+		} else if command != "HPTTL" { // without HPTTL no field expires, so nothing is missed
 			all = append(all, command)
 			removed = append(removed, command)
 		}
@@ -130,7 +131,8 @@ func (srv *server) denied() (all, removed []string) {
 // unknownCommand is in the error for a command that was removed or renamed.
 const unknownCommand = "unknown command"
 
-// note remembers that a command was rejected. It ignores errors about one key, such as WRONGTYPE.
+// recordRejection remembers a command as rejected if err says so, and the command is then not sent again. It ignores
+// errors about one key, such as WRONGTYPE.
 func (srv *server) recordRejection(command string, err error) {
 	switch node.Classify(err) {
 	case node.Forbidden:
@@ -187,7 +189,7 @@ func (b *batch) ask(ctx context.Context, args ...any) *redis.Cmd {
 	return cmd
 }
 
-// queryWords is ask for a library format's query.
+// queryWords is [batch.ask] for a command given as strings, as library formats give theirs.
 func (b *batch) queryWords(ctx context.Context, words []string) *redis.Cmd {
 	args := make([]any, len(words))
 	for n, w := range words {
@@ -225,7 +227,7 @@ func (srv *server) send(ctx context.Context, c *cost, b *batch) (sent, received 
 	}
 	rtt := c.rtt
 	resend := func() {
-		c.rtt = rtt // a tunnel that is down fails faster than any round trip
+		c.rtt = rtt // a failed attempt is no round trip: a tunnel that is down fails faster
 		for _, cmd := range b.cmds {
 			cmd.SetErr(nil)
 		}
@@ -349,7 +351,7 @@ func failure(err error) error {
 	return f
 }
 
-// since returns what was spent on some keys after the earlier value before.
+// since returns what a request has spent on a number of keys. before is a copy of c from before their reads.
 func (c *cost) since(before cost, keys int) store.Spending {
 	trips := c.trips - before.trips
 	wire := c.wire - before.wire
@@ -360,7 +362,8 @@ func (c *cost) since(before cost, keys int) store.Spending {
 	return store.Spending{Keys: keys, Wall: wire, Server: max(server, time.Duration(trips)*pageFloor)}
 }
 
-// readTime is the server time of the small reads after the earlier value before, without the delays of a slow link.
+// readTime estimates the server time of the small reads since before, an earlier copy of c. It allows readCost for each
+// command, so that the delays of a slow link do not count.
 func (c *cost) readTime(before cost) time.Duration {
 	return min(c.since(before, 0).Server, time.Duration(c.commands-before.commands)*readCost)
 }

@@ -9,15 +9,18 @@ import (
 )
 
 const (
-	// factCommands are TIME, ROLE and two of INFO, and settingCommands those of CONFIG GET.
+	// One read of a server's facts sends factCommands commands: TIME, ROLE and INFO twice. One read of its settings
+	// sends CONFIG GET settingCommands times.
 	factCommands, settingCommands = 4, 5
-	// A listener renews its lease of leaseCommands leaseRenewals times in the time that leaseFor gives.
+	// Tracking sends leaseCommands commands for each renewal of its lease, and renews leaseRenewals times within the
+	// duration that leaseFor returns.
 	leaseCommands, leaseRenewals = 5, 3
 )
 
-// Overhead estimates the commands per second that a Watch sends to one server apart from its reads of locks,
-// and whether it tracks writes there. info is the server's reply to INFO, and scanCount the COUNT of a SCAN.
-// Of f it needs Match, Budget, Interval and Background.
+// Overhead estimates the commands per second that a Watch sends to one server, apart from its reads of locks. tracked
+// says whether the Watch would use CLIENT TRACKING there.
+// info is the server's reply to INFO, and scanCount the COUNT of a SCAN. Of f, only Match, Budget, Interval and
+// Background are used.
 func Overhead(
 	info string, db int, allowsTracking bool, f store.Find, scanCount int64,
 ) (perSecond float64, tracked bool) {
@@ -35,7 +38,7 @@ func Overhead(
 
 	pages := max(1, math.Ceil(float64(keys)/float64(scanCount)))
 	every := func(period time.Duration) float64 { return 1 / max(period, f.Interval).Seconds() }
-	roundTrip := every(0) // each poll measures one
+	roundTrip := every(0) // each poll measures one round trip
 	scans := pages * every(passEvery)
 	factReads := factCommands * every(infoAge)
 	settingReads := settingCommands * every(factsAge)

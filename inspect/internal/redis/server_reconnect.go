@@ -8,11 +8,13 @@ import (
 	"dlock/inspect/store"
 )
 
-// A tunnel needs a few seconds to come back, and a Look or Stream has no later poll that could continue its scan.
+// A one-time scan retries a lost connection for reconnectFor, with reconnectPause between attempts. A tunnel needs a
+// few seconds to come back, and such a scan has no later poll that could continue it.
 const reconnectFor, reconnectPause = 5 * time.Second, 250 * time.Millisecond
 
-// awaitReconnect reports whether a batch that has failed is to be sent again, and pauses before that. It does not wait
-// for a server that hangs or has never replied, nor for one whose restart could not be detected by its run ID.
+// awaitReconnect reports whether a batch that has failed is to be sent again, and pauses before that. There is no retry
+// if the server hangs or has never replied. Nor is there one if its run ID is unknown, since a restart would then go
+// unnoticed.
 func (srv *server) awaitReconnect(ctx context.Context, c *cost, err error) bool {
 	if !c.awaitsReconnect || !c.answered {
 		return false
@@ -23,7 +25,8 @@ func (srv *server) awaitReconnect(ctx context.Context, c *cost, err error) bool 
 	return srv.outageLength() < reconnectFor && store.Sleep(ctx, reconnectPause) == nil
 }
 
-// outageLength counts from its first call after a reply, so that all requests together wait only once.
+// outageLength returns how long the server has been unreachable. It counts from its first call after the last reply, so
+// that all requests together wait only once.
 func (srv *server) outageLength() time.Duration {
 	srv.mu.Lock()
 	defer srv.mu.Unlock()

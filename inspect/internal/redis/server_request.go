@@ -32,7 +32,7 @@ type report struct {
 }
 
 func (srv *server) Look(ctx context.Context, q store.Request) store.Report {
-	isFirstPoll := q.Find != nil && !q.Answered && !q.Retry // a command gives up if that one fails
+	isFirstPoll := q.Find != nil && !q.Answered && !q.Retry // a command exits if its first poll fails
 	r := report{cost: cost{answered: q.Answered, awaitsReconnect: q.Once || isFirstPoll}}
 	r.Err = srv.poll(ctx, q, &r)
 	return srv.finish(&r)
@@ -45,7 +45,7 @@ func (srv *server) finish(r *report) store.Report {
 	}
 	r.Facts = srv.known()
 	r.Unlisted = srv.refusal("SCAN")
-	if r.Facts.Saving { // only known here, since the first request reads the facts after the keys
+	if r.Facts.Saving { // checked here, since the first request reads the facts after the keys
 		dropFrozenIdleTimes(r.Answers, r.Facts.NotSavingAt)
 	}
 	srv.reportUnlisted(r)
@@ -103,15 +103,15 @@ func (srv *server) poll(ctx context.Context, q store.Request, r *report) error {
 		return srv.readFacts(ctx, c)
 	}
 	if q.Facts || srv.reconnected() {
-		// Last, because the first command may have to connect, and a long round trip makes the clock reading
-		// inexact.
+		// The facts are read last. The first command may have to connect, and such a long round trip would make the
+		// reading of the server's clock inexact.
 		return srv.refreshFacts(ctx, c)
 	}
 	return nil
 }
 
-// ping is a round trip that takes almost none of the server's time. PING would need one
-// more permission, and PTTL counts as a miss, so it is used only where TIME is not known to work.
+// ping makes a round trip that takes almost none of the server's time. It sends TIME, since PING would need one more
+// permission. Where TIME is not known to work it sends PTTL, although the server counts that as a cache miss.
 func (srv *server) ping(ctx context.Context, c *cost) error {
 	b := srv.batch()
 	if srv.known().Clock.Known {
@@ -134,7 +134,7 @@ func (srv *server) find(ctx context.Context, q store.Request, r *report) error {
 			return err
 		}
 		lost.names = s.undelivered.names
-		if s.running { // companions are not read again, so they must be of this server
+		if s.running { // companions are not read again, so they are kept only if the server is the same
 			lost.companions = s.undelivered.companions
 		}
 	}
@@ -164,7 +164,7 @@ func (srv *server) find(ctx context.Context, q store.Request, r *report) error {
 	s.filter.attachSamples(found)
 	r.Others = others
 	if len(r.Answers) == 0 {
-		r.Answers = found // avoids copying up to a million
+		r.Answers = found // avoids copying up to a million questions
 		return nil
 	}
 	full := len(r.Answers) - q.InTurn
@@ -172,7 +172,8 @@ func (srv *server) find(ctx context.Context, q store.Request, r *report) error {
 	return nil
 }
 
-// without removes from found the keys that are also in others, which then no longer count as ended.
+// without removes from found the keys that are already in others. It clears Ended for those keys, since the scan has
+// found them again.
 func without(found, others []store.Question) []store.Question {
 	if !slices.ContainsFunc(found, func(a store.Question) bool { return a.From != nil }) {
 		return found
@@ -190,17 +191,19 @@ func without(found, others []store.Question) []store.Question {
 	})
 }
 
-// presumeAbsent records that keys which were never read on this node were absent when its last
-// complete scan began: SCAN returns every key that exists throughout. It leaves out companions, which
-// are not read in the pass that finds them. Unless that scan read all keys, it also leaves out names
-// that do not suggest a lock, which may have been skipped. Until the first scan is complete, a matched
-// pass shows the same of its names.
+// presumeAbsent gives each key that this node has never read a previous sample, which says that the key was absent when
+// the last complete scan began. That holds because SCAN returns every key that exists throughout. Until the first scan
+// is complete, a matched pass shows the same for the names that it matches.
+//
+// It leaves out the keys that the scan may have seen without listing them. Those are auxiliary keys, and names that do
+// not suggest a lock unless the scan has read all keys.
 func (srv *server) presumeAbsent(about []store.Question, q store.Request, unchanged *unchangedKeys) {
 	passed := cmp.Or(q.Passed, q.Matched)
 	if passed.IsZero() {
 		return
 	}
-	// A single read asks for a key that only other nodes have reported. This node's filter may have left it out, whatever its name.
+	// A one-time request asks here for a key that only other nodes have reported. This node's filter may have left that
+	// key out, whatever its name.
 	mayOmitAny := q.Once && (q.Discovered || !q.PassedAll)
 	pass := &evidence.Trip{Sent: passed, Received: passed}
 	for n := range about {
@@ -212,9 +215,9 @@ func (srv *server) presumeAbsent(about []store.Question, q store.Request, unchan
 		if isUnscanned || srv.others.Load().mayHaveSkipped(a.Key) {
 			continue
 		}
-		// That scan may have taken a key for data whose use has made it a lock since.
+		// The scan may have taken a key for data, before a trace showed that clients use it as a lock.
 		mayBeSkipped := !q.PassedAll && !srv.of.libraries.Hints(a.Key) || srv.of.libraries.IsUsed(a.Key)
-		outOfScope := q.Discovered && !srv.discovers(a.Key) // a trace has found it
+		outOfScope := q.Discovered && !srv.discovers(a.Key) // only a trace can have found it
 		if (mayOmitAny || mayBeSkipped || outOfScope) && !srv.of.libraries.Expects(a.Key) {
 			continue
 		}

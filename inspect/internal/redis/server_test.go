@@ -13,8 +13,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// Where a command is refused nothing like it is asked again; where a key is, others may
-// be open. Servers word that differently, and quote names that may hold any words.
+// A rejected command is not sent again, but a denied key says nothing about other keys. Servers word the two errors
+// differently, and quote names that may contain any words.
 func TestRefusalsOfCommandsAndOfKeys(t *testing.T) {
 	for words, command := range map[string]bool{
 		"this user has no permissions to run the 'scan' command or its subcommand": true,
@@ -130,7 +130,7 @@ func TestAValueIsReadAgainInTime(t *testing.T) {
 	}
 }
 
-// Our own readings leave the idle time alone that is shown.
+// dlock's own reads do not change the idle time that it shows.
 func TestRereadingKeepsIdleTime(t *testing.T) {
 	base := time.Now()
 	used := base.Add(-time.Hour)
@@ -179,7 +179,7 @@ func TestAClampedTTLIsRenewedOnlyIfItsExpiryMoves(t *testing.T) {
 	}
 }
 
-// What a pass has cost the server is its share of the time until the next one.
+// The next pass is due when the server time of the last one equals the budget's share of the time since.
 func TestScanBudget(t *testing.T) {
 	start := time.Unix(1000, 0)
 	for budget, pause := range map[float64]time.Duration{0.02: 50 * time.Second, 0.5: 2 * time.Second, 1: time.Second} {

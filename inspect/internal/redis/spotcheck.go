@@ -10,34 +10,37 @@ import (
 	"dlock/inspect/internal/keyname"
 )
 
-// The search by forms finds locks whose names do not say so. After a pass it reads a few keys of each form of name.
-// If one may be a lock and the form is small, it reads the others too. Data can have a lock's value, but it comes in
-// thousands, so a large form is read only if its format is unmistakable.
+// A spot check finds locks whose names do not say that they are locks. After a pass, it sorts the names into forms
+// (names that differ only in IDs) and reads a few keys of each form. If one of them may be a lock and the form is
+// small, it reads the form's other keys too.
+// Data can have a value like a lock's, but it comes in thousands. A large form is therefore read only if its values
+// have a library's unmistakable format.
 
-// spotCheckEvery is the least time between two searches of a Watch that sample all forms.
+// spotCheckEvery is the least time between two spot checks of a Watch that sample all forms.
 const spotCheckEvery = 5 * time.Second
 
-// spotCheckState is what a scan keeps for its searches.
+// spotCheckState is what a scan keeps from one spot check to the next.
 type spotCheckState struct {
 	isEnabled bool
-	// completesAll says that the pass is of all keys, and the search adds the rows that it lacks.
+	// completesAll says that the scan is for all keys. The spot check then adds the locks that the filter's limits have
+	// left out.
 	completesAll bool
-	counter      *formCounter // nil unless a search is to follow this pass
+	counter      *formCounter // nil unless a spot check is to follow this pass
 	nextDue      time.Time
 	followed     map[uint64]*followedForm
 	keys         sampledKeys
 	access       keyAccess
-	counts       spotCheckCounts // of the last search
+	counts       spotCheckCounts // of the last spot check
 	// withoutLockHashes has the forms that a [hashSearch] need not try again.
 	withoutLockHashes map[uint64]bool
 }
 
-// spotCheckCounts are about the keys that have no row.
+// spotCheckCounts counts the keys to which a spot check has given no row.
 type spotCheckCounts struct {
-	read         int    // keys outside the scope that were read
+	read         int    // keys that were read although the scan had skipped them
 	possible     int    // see MorePossible in [store.Progress]
-	capped       int    // likewise
-	largestGroup string // of the forms that are only counted
+	capped       int    // see Capped in [store.Progress]
+	largestGroup string // the glob of the largest form that is only counted
 }
 
 func (f *spotCheckState) begin(now time.Time) {
@@ -50,16 +53,17 @@ func (f *spotCheckState) begin(now time.Time) {
 	}
 }
 
-// awaitsSpotCheck reports whether a pass has ended whose names are still to be searched.
+// awaitsSpotCheck reports whether a pass has ended whose spot check has not run yet.
 func (s *scanState) awaitsSpotCheck() bool { return s.forms.counter != nil && !s.running }
 
-// postponesSpotCheck reports whether a person waits for the rows of the pass that has just ended.
+// postponesSpotCheck reports whether the spot check waits for the next poll. It does after the first pass of a Watch,
+// so that a person sees that pass's rows sooner.
 func (srv *server) postponesSpotCheck(s *scanState) bool {
 	mayHaveRows := s.Names > 0 || srv.of.serverCount() > 1
 	return srv.ForReader && s.isRepeated && s.Passes == 1 && mayHaveRows
 }
 
-// spotCheck is one search.
+// spotCheck is the state of one spot check.
 type spotCheck struct {
 	*server
 	scan     *scanState
@@ -69,19 +73,19 @@ type spotCheck struct {
 	cappedHashes int
 }
 
-// runSpotCheck returns the locks and possible locks that the last pass has not listed, with an error those
-// found until then.
+// runSpotCheck returns the locks and possible locks that the last pass has not listed. With an error, it returns what
+// it has found until then.
 func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]string, error) {
 	state := &s.forms
 	search := &spotCheck{server: srv, scan: s, forms: state.counter.sorted()}
 	byID := state.counter.forms
 	numbered := state.counter.numbered()
-	state.counter = nil // a failed search must not hold up the next pass
+	state.counter = nil // a failed spot check must not hold up the next pass
 	samplesAll := !srv.Now().Before(state.nextDue)
 	if samplesAll {
 		state.nextDue = srv.Now().Add(spotCheckEvery)
 	}
-	srv.of.possible.dropMissing(srv, s.filter.locks) // makes room for the holds that have replaced them
+	srv.of.possible.dropMissing(srv, s.filter.locks) // ended holds make room for new ones
 	state.keys.keepOnly(search.forms, s.filter.locks)
 
 	if err := search.read(ctx, c, search.samples(samplesAll)); err != nil {
@@ -90,7 +94,7 @@ func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]s
 	opened, counted := search.choose()
 	var others []string
 	for _, f := range opened {
-		if samplesAll { // otherwise the samples have all that is due
+		if samplesAll { // otherwise only followed forms are due, and were just read
 			others = append(others, search.unread(f.names)...)
 		}
 	}
@@ -114,7 +118,8 @@ func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]s
 	return found, err
 }
 
-// samples returns the new keys of the followed forms. ofAll adds enough to know a few of each other form.
+// samples returns the keys to read first: the new keys of the followed forms. If ofAll is set, it adds keys of each
+// other form, until samplesPerForm of them have been read.
 func (s *spotCheck) samples(ofAll bool) []string {
 	var names, followed []string
 	for _, f := range s.forms {
@@ -133,8 +138,8 @@ func (s *spotCheck) samples(ofAll bool) []string {
 	return append(names, followed...)
 }
 
-// unread returns the names that only this search would read, and has not. If the server has left out some names,
-// the sizes of their forms are unknown.
+// unread returns those names that no read has covered yet, and that the scan itself will not read. It returns none if
+// SCAN had a pattern, since the sizes of the forms are then unknown.
 func (s *spotCheck) unread(names []string) (unread []string) {
 	if s.scan.survey.narrowed {
 		return nil
@@ -152,7 +157,8 @@ func (s *spotCheck) isLeftToSearch(name string) bool {
 	return !isKnown && (s.scan.forms.completesAll || !s.isInScope(s.scan, name))
 }
 
-// choose returns the forms that are read in full, the small ones first, and those that are only counted.
+// choose returns the forms that may have locks. All keys of the opened forms are to be read, and the small forms come
+// first. The counted forms are too large for that, so only their number of keys is reported.
 func (s *spotCheck) choose() (opened, counted []*form) {
 	var large []*form
 	for _, f := range s.forms {
@@ -160,10 +166,10 @@ func (s *spotCheck) choose() (opened, counted []*form) {
 		case !slices.ContainsFunc(f.names, s.isListed) && !slices.ContainsFunc(f.names, s.deservesRow):
 		case f.isSmall():
 			opened = append(opened, f)
-		case s.isInScope(s.scan, f.names[0]): // the filter reads and counts those
+		case s.isInScope(s.scan, f.names[0]): // the scan's keyFilter reads and counts these keys
 		case slices.ContainsFunc(f.names, s.isUnmistakable):
 			large = append(large, f)
-		case f.stems > 0 && !slices.ContainsFunc(f.names, s.deservesRow): // a listed order123 says nothing of user1
+		case f.stems > 0 && !slices.ContainsFunc(f.names, s.deservesRow): // the lock order123 says nothing of user1
 		default:
 			counted = append(counted, f)
 		}
@@ -183,8 +189,9 @@ func (s *spotCheck) isUnmistakable(name string) bool {
 	return s.scan.forms.keys.get(name).class == sampledLock
 }
 
-// isSingleRedisPyLock reports redis-py's token under a job's name, such as ledger-close. Data with such a value, a reset
-// token or a job's handle, has an ID in its name. That may be an address, or a word after a colon, as in pwreset:alice.
+// isSingleRedisPyLock reports whether a key has redis-py's token under a job's name, such as ledger-close.
+// Reset tokens and job handles can have the same value, but they have an ID in their names. That ID may be an email
+// address, or a word after a colon as in pwreset:alice.
 func (s *spotCheck) isSingleRedisPyLock(name string) bool {
 	key := s.scan.forms.keys.get(name)
 	if key.class != sampledPossible || key.sample.Reading.Recognised().Library != "redis-py" {
@@ -195,7 +202,8 @@ func (s *spotCheck) isSingleRedisPyLock(name string) bool {
 	return !mayNameUser && key.sample.Identify(libraries, name, 0).Is == dialect.Lock && s.isJobName(name)
 }
 
-// deservesRow is for a key that has none yet. Possible locks are only for a reader.
+// deservesRow reports whether a sampled key that has no row should get one. Possible locks get one only if a person
+// reads the list, or if the scan is for all keys.
 func (s *spotCheck) deservesRow(name string) bool {
 	listsPossible := s.ForReader || s.scan.forms.completesAll
 	switch s.scan.forms.keys.get(name).class {
@@ -229,8 +237,8 @@ func (s *spotCheck) isJobName(name string) bool {
 	return s.jobNames[name]
 }
 
-// list returns the locks, and as many possible locks as there is room for. The oldest come first, since one may
-// be stuck. The others wait for a later search.
+// list adds the locks of the opened forms to the pass, and returns their names. It adds possible locks as far as the
+// bounds allow, the oldest first, since an old one may be stuck. The rest wait for a later spot check.
 func (s *spotCheck) list(opened []*form) (found []string) {
 	type row struct {
 		sampledKey
@@ -307,7 +315,7 @@ func (s *spotCheck) count(opened, counted []*form) spotCheckCounts {
 	if len(counted) > 0 {
 		largest := slices.MaxFunc(counted, func(a, b *form) int { return a.count - b.count })
 		group := dialect.GroupOf(largest.names[0])
-		if dialect.GlobMatches(group, largest.names[len(largest.names)-1]) { // not so if its IDs look like words
+		if dialect.GlobMatches(group, largest.names[len(largest.names)-1]) { // false if the form's IDs look like words
 			counts.largestGroup = group
 		}
 	}

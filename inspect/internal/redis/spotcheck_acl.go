@@ -11,8 +11,9 @@ import (
 	"dlock/lockcore/node"
 )
 
-// Each denied key is an entry in the server's ACL log, which keeps only 128. So after a denial the search asks
-// ACL DRYRUN, which logs nothing. Without that command it reads only under the prefixes of keys that were allowed.
+// Each denied read adds an entry to the server's ACL log, which keeps only 128. After a denial, a spot check therefore
+// first sends ACL DRYRUN, which logs nothing. If the server rejects that command, the check reads only under the
+// prefixes where a key was allowed.
 
 const (
 	// firstAccessChecks keys show whether the ACL restricts keys at all.
@@ -23,12 +24,13 @@ const (
 	maxAccessRounds = 4
 )
 
-// keyAccess is what the ACL has allowed of the keys outside the scope.
+// keyAccess records which reads of the spot checks the ACL has allowed or denied.
 type keyAccess struct {
-	prefixes     map[string]bool // those that were tried, and whether a key was allowed
+	prefixes     map[string]bool // for each prefix that was tried, whether the ACL allowed a key
 	deniedGroups map[string]bool
 	denied       int
-	// hasDeniedType ends only the [hashSearch], whose keys the other steps do not read.
+	// hasDeniedType says that the ACL has denied a key of the [hashSearch]. That ends only the hash search, since the
+	// other steps read different keys.
 	hasDeniedType bool
 
 	hasTriedDryRun bool
@@ -40,8 +42,8 @@ func firstSegment(name string) string {
 	return segment
 }
 
-// untried returns a name under each of so many prefixes. A prefix with a denied key comes last, for an ACL such as
-// ~app:billing:*.
+// untried returns up to most names with which to test the ACL, each from another group. Names under a prefix that was
+// not tried come first. The others are still worth a try, since an ACL such as ~app:billing:* allows part of a prefix.
 func (a *keyAccess) untried(names []string, most int) []string {
 	var first, last []string
 	chosen := make(map[string]bool)
@@ -77,7 +79,7 @@ func (s *spotCheck) skipForbidden(ctx context.Context, c *cost, names []string) 
 		return nil
 	}
 	if !access.hasTriedDryRun {
-		access.hasTriedDryRun = true // also if it fails, since a proxy may close the connection each time
+		access.hasTriedDryRun = true // never retried, since a proxy may close the connection each time
 		if err := s.tryDryRun(ctx, c, names[0]); err != nil {
 			return err
 		}
@@ -88,7 +90,8 @@ func (s *spotCheck) skipForbidden(ctx context.Context, c *cost, names []string) 
 	return s.skipByPrefix(ctx, c, names)
 }
 
-// checkAccess tries a few keys, and at first each optional command, before hundreds are sent in one round trip.
+// checkAccess tests the ACL with a few keys, before hundreds are sent in one round trip. Its first call also tests the
+// commands MEMORY and TYPE.
 func (s *spotCheck) checkAccess(ctx context.Context, c *cost, names []string) error {
 	access := &s.scan.forms.access
 	b := s.batch()

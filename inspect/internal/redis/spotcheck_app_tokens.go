@@ -10,16 +10,17 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// An application's tokens look like possible locks. Where more suggests a token, the search only counts the key.
+// An application's tokens, such as those of login links, look like possible locks. If a key's name or lifetime suggests
+// such a token, the spot check counts the key but gives it no row.
 
 const (
-	// A token that a person is to use lasts longer than minLinkLifetime, and most locks do not.
+	// A token in a link that is sent to a person lasts longer than minLinkLifetime. Most locks do not.
 	minLinkLifetime = 2 * time.Minute
-	// minSecretLength is in bytes.
+	// minSecretLength is the length in bytes from which the end of a name may be a secret.
 	minSecretLength = 20
 )
 
-// isOnlyCounted is for a key that otherwise deserves a row.
+// isOnlyCounted reports whether a key that otherwise deserves a row is probably an application's token.
 func (s *spotCheck) isOnlyCounted(f *form, name string, usualTTL time.Duration) bool {
 	key := s.scan.forms.keys.get(name)
 	if key.class != sampledPossible || key.sample.Never || s.of.libraries.Discovers(name) {
@@ -28,11 +29,12 @@ func (s *spotCheck) isOnlyCounted(f *form, name string, usualTTL time.Duration) 
 	lifetime := key.sample.ReadAt().Sub(key.storedSince(usualTTL)) + key.ttl()
 	mayBeLink := lifetime > minLinkLifetime && endsInToken(name)
 	suggestsToken := mayBeLink || s.scan.forms.followed[f.id].mostlyExpires()
-	// The locks of a crashed worker expire too.
+	// The locks of a crashed worker expire as tokens do, so any sign of a holder keeps the row.
 	return suggestsToken && !s.suggestsHolder(name, key.sample)
 }
 
-// suggestsHolder reports whether more than a random value makes a possible lock of a key.
+// suggestsHolder reports whether a key has a sign of a lock besides its random value: a name that suggests work, a
+// library's format, or a worker's name in the value.
 func (s *spotCheck) suggestsHolder(name string, sample *evidence.Sample) bool {
 	isNamedLikeWork := s.of.libraries.Hints(name) || dialect.MentionsLock(name)
 	hasLibraryFormat := sample.Reading.Recognised().Confidence == dialect.Likely
@@ -52,8 +54,9 @@ var secretPatterns = sync.OnceValue(func() namePatterns {
 	}
 })
 
-// endsInToken reports a name such as magiclink:TOKEN. Masking protects only values, so its row would show the secret.
-// Tokens are in hexadecimal or have both cases. Most IDs of records, such as ULIDs, have one case.
+// endsInToken reports whether a name ends in a secret, as magiclink:TOKEN does. Only values are masked, so a row would
+// show that secret.
+// Tokens are hexadecimal or mix upper and lower case. Most IDs of records, such as ULIDs, have one case.
 func endsInToken(name string) bool {
 	last := name[strings.LastIndexAny(name, ":/")+1:]
 	if len(last) < minSecretLength || !dialect.StoresRandomToken(dialect.Clues{Entry: dialect.Text(name, last)}) {

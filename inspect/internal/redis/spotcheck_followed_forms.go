@@ -8,25 +8,27 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// Most holds are shorter than spotCheckEvery, so a Watch searches a small form with possible locks after each pass.
-// They stay possible locks: a job's handle that a client polls and then deletes is used just like an awaited lock.
+// Most holds are shorter than spotCheckEvery, so a Watch would miss them. It therefore follows each small form that has
+// possible locks: it reads that form's new keys after every pass.
+// The keys remain only possible locks. A job's handle that a client polls and then deletes looks just the same.
 
 const (
 	// A form is followed until it has had no possible lock for followFormFor, or has become large.
 	followFormFor    = 10 * time.Minute
 	maxFollowedForms = 100
-	// Fewer expired keys than minExpiredKeys may be the locks of one crashed process.
+	// Fewer than minExpiredKeys expired keys may be the locks of one crashed process, and so do not suggest tokens.
 	minExpiredKeys = 10
 )
 
-// followedForm has what became of the possible locks of a form.
+// followedForm has the possible locks of a followed form, and counts how the earlier ones ended.
 type followedForm struct {
-	openedAt         time.Time // by the latest search
+	openedAt         time.Time // when a spot check last chose to read all its keys
 	present          map[string]evidence.Expiry
 	deleted, expired int
 }
 
-// follow must run before the opened forms' keys get rows, and so lose their samples.
+// follow updates the followed forms after a spot check. opened has the forms that the check has read in full.
+// It must run before their keys get rows, since that removes their samples.
 func (s *spotCheck) follow(opened []*form, all map[uint64]*form) {
 	state := &s.scan.forms
 	now := s.Now()
@@ -62,10 +64,11 @@ func (s *spotCheck) followKeys(f *form, now time.Time) {
 	}
 }
 
-// needsFollowing is false for a lock, whose group the passes themselves follow.
+// needsFollowing is false for a certain lock, since the scan itself follows the group of such a lock.
 func (s *spotCheck) needsFollowing(name string) bool { return s.deservesRow(name) && !s.isLock(name) }
 
-// countEnded takes the form as the last pass has found it, or nil.
+// countEnded counts the keys that have disappeared as deleted or expired. found is the form in the last pass, or nil if
+// that pass had none of its names.
 func (f *followedForm) countEnded(found *form, now time.Time) {
 	for name, expiry := range f.present {
 		if found != nil && slices.Contains(found.names, name) {
@@ -80,12 +83,14 @@ func (f *followedForm) countEnded(found *form, now time.Time) {
 	}
 }
 
-// mostlyExpires suggests an application's short-lived tokens, since clients delete nearly all locks. f may be nil.
+// mostlyExpires reports whether the form's keys usually expire. That suggests an application's short-lived tokens,
+// since clients delete nearly all locks. f may be nil.
 func (f *followedForm) mostlyExpires() bool {
 	return f != nil && f.expired >= max(minExpiredKeys, f.deleted)
 }
 
-// isSearchedEachPass is false for nil, and for tokens, of which a Watch must not read each.
+// isSearchedEachPass reports whether the form's new keys are read after every pass. It is false for a form of tokens,
+// which a Watch must not all read. f may be nil.
 func (f *followedForm) isSearchedEachPass() bool { return f != nil && !f.mostlyExpires() }
 
 func (f *spotCheckState) searchesEachPass() bool {

@@ -11,27 +11,28 @@ import (
 	"dlock/inspect/store"
 )
 
-// The search by forms skips names that suggest a secret or data, and has order123 in one form with user1. Its last step
-// looks among both for hashes in an unmistakable format, such as Redisson's. It only adds rows, and reads no string.
-// A Watch follows the group of such a lock like any other.
+// The last step of a spot check finds locks that are hashes in an unmistakable format, such as Redisson's. It looks
+// where the other steps cannot: under names that suggest a secret or data, and among names such as order123, which
+// share a form with user1.
+// It reads no string, and only adds rows. A Watch then follows the group of such a lock like any other.
 
 const (
-	// maxLockHashBytes is the key's memory without its name.
+	// maxLockHashBytes is the most memory that a lock's hash uses, without its name.
 	maxLockHashBytes = 160
-	// maxHashForms bounds the forms that one search tries.
+	// maxHashForms bounds the forms that one hash search tries.
 	maxHashForms = 100
-	// maxFormsOfData bounds the memory of a Watch.
+	// maxFormsOfData bounds how many forms a Watch remembers as having no lock hashes.
 	maxFormsOfData = 2 * maxBranches
 )
 
-// hashSearch is that step.
+// hashSearch is the state of one search for locks that are hashes.
 type hashSearch struct {
 	*spotCheck
 	found []string
-	gone  map[string]bool // the keys that have ended since the pass, as locks do
+	gone  map[string]bool // the keys that have disappeared since the pass, and so may have been locks
 }
 
-// findLockHashes tries a few keys of each form, and the others if one is a lock.
+// findLockHashes reads a few keys of each form. If one of them is a lock, it reads the form's other keys too.
 func (s *spotCheck) findLockHashes(ctx context.Context, c *cost, numbered []*form) ([]string, error) {
 	search := hashSearch{spotCheck: s, gone: make(map[string]bool)}
 	forms := search.untriedForms(numbered)
@@ -110,7 +111,8 @@ func (s *hashSearch) listLocks(ctx context.Context, c *cost, names []string) err
 	return nil
 }
 
-// firstChecks is how many keys the first round trip has. An ACL may deny just the names of secrets, and logs each denial.
+// firstChecks is how many keys the first round trip queries. They are few, since an ACL may deny exactly the names of
+// secrets, and the server logs each denial.
 func (s *hashSearch) firstChecks() int {
 	allowsOtherNames := len(s.scan.forms.access.prefixes) > 0
 	if allowsOtherNames {
@@ -119,7 +121,8 @@ func (s *hashSearch) firstChecks() int {
 	return samplesPerForm
 }
 
-// tinyHashes uses TYPE and MEMORY USAGE, which read no value and keep the idle time.
+// tinyHashes returns the keys that are hashes and small enough to be locks. It uses TYPE and MEMORY USAGE, which read
+// no value and keep the idle time.
 func (s *hashSearch) tinyHashes(ctx context.Context, c *cost, names []string) (tiny []store.Question, err error) {
 	b := s.batch()
 	types := make([]*redis.Cmd, len(names))

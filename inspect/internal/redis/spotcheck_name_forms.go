@@ -12,21 +12,23 @@ import (
 )
 
 const (
-	// More names of one form than maxSmallForm are mostly records. As many different segments at one place are IDs,
-	// as in cart:alice and cart:bob.
+	// A form with more than maxSmallForm names is large, and mostly has data. A segment of a name is taken for an ID if
+	// it has that many different values, as in cart:alice, cart:bob and so on.
 	maxSmallForm = 100
-	// These bound the memory: the beginnings of forms, and the names that large forms keep beyond maxSmallForm.
+	// These bound the memory of a pass. maxBranches is for [formCounter.branches], and maxExtraNames for the names that
+	// all large forms together keep beyond maxSmallForm.
 	maxBranches, maxExtraNames = 5000, 50_000
 	// maxSampledName is the length in bytes beyond which a name is taken for a cached query or URL.
 	maxSampledName = 512
-	// These bound the stems of a pass, and keep names such as shop:alice42 from taking all that room.
+	// These bound the stems (order in order123) of a pass and of one form. The second limit keeps names such as
+	// shop:alice42 from using up the first.
 	maxStems, maxStemsOfForm = 100, 10
 )
 
-// form has the names that differ only in IDs.
+// form has the names that differ only in IDs, such as order:17 and order:18.
 type form struct {
 	id    uint64
-	names []string // all of a small form, and up to maxGroupReads of a large one
+	names []string // all names of a small form, and up to maxGroupReads of a large one
 	count int
 	stems int // see [formCounter.addNumbered]
 }
@@ -39,10 +41,11 @@ func (f *form) first(n int) []string { return f.names[:min(n, len(f.names))] }
 type formCounter struct {
 	forms  map[uint64]*form
 	byStem map[string]*form
-	// branches has each beginning of a form, with the number of different segments that follow it.
+	// branches has the hash of each run of leading segments, such as shop:cart. Its value is the number of different
+	// segments that follow that run.
 	branches   map[uint64]int
 	extraNames int
-	counting   sync.WaitGroup // sorted and numbered await it; until then, only addPage may use the other fields
+	counting   sync.WaitGroup // while it runs, only the goroutine of addPage may use the other fields
 }
 
 func newFormCounter() *formCounter {
@@ -53,7 +56,8 @@ func newFormCounter() *formCounter {
 	}
 }
 
-// addPage counts while the server prepares the next page, so that the search does not delay the first rows.
+// addPage adds the names of a page in the background, while the server prepares the next page. That way a spot check
+// does not delay the first rows.
 func (c *formCounter) addPage(names []string, isLeftOut func(name string) bool) {
 	page := slices.Clone(names)
 	c.counting.Wait()
@@ -85,8 +89,9 @@ func (c *formCounter) add(name string) {
 	}
 }
 
-// addNumbered also sorts a name such as order123 by its stem, the part before its only number. To split the form
-// itself there would make a word of alice in shop:alice42, and a hundred of those hide shop:settlement.
+// addNumbered also files a name such as order123 under its stem, which is the part before its only number.
+// The stem is not part of the form. If it were, alice in shop:alice42 would count as a word, and a hundred such words
+// would make the segment an ID and so hide shop:settlement.
 func (c *formCounter) addNumbered(of *form, name string) {
 	end := len(name)
 	for end > 0 && name[end-1]-'0' <= 9 {
@@ -111,7 +116,7 @@ func (c *formCounter) addNumbered(of *form, name string) {
 	}
 }
 
-// numbered returns the first names of each stem.
+// numbered returns a form for each stem, with the first names that have that stem.
 func (c *formCounter) numbered() (forms []*form) {
 	c.counting.Wait()
 	for _, stem := range slices.Sorted(maps.Keys(c.byStem)) {
@@ -135,7 +140,8 @@ func (c *formCounter) addBranch(from, to uint64) bool {
 }
 
 // sorted returns the forms with the shortest names first, since a long name has more room for an unrecognised ID.
-// It leaves out those that seem small only because they came before their segment proved to be an ID.
+// It leaves out a small form that is really part of a large one. Such a form arises from the names that came before one
+// of their segments proved to be an ID.
 func (c *formCounter) sorted() []*form {
 	c.counting.Wait()
 	isWord := func(from, to uint64) bool {
@@ -156,7 +162,8 @@ func (c *formCounter) sorted() []*form {
 	return forms
 }
 
-// hashForm takes a segment for an ID unless isWord accepts the hashes of the name before and with it.
+// hashForm returns the ID of a name's form. isWord decides whether a segment is a word or an ID. It gets the hash of
+// the earlier segments, and the hash that includes this one.
 func hashForm(name string, isWord func(from, to uint64) bool) uint64 {
 	const anyID = 1
 	hash := mix(0, uint64(strings.Count(name, ":")+1))
@@ -172,7 +179,8 @@ func hashForm(name string, isWord func(from, to uint64) bool) uint64 {
 
 var wordSeed = maphash.MakeSeed()
 
-// hashWords leaves out the IDs, as [formOf] does. It works on bytes, since it runs for each name of a pass.
+// hashWords hashes the words of a segment and leaves out the IDs, as [formOf] does. It works on bytes, since it runs
+// for each name of a pass.
 func hashWords(segment string) (hash uint64) {
 	for to := 0; to < len(segment); to++ {
 		from := to

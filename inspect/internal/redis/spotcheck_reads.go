@@ -10,13 +10,14 @@ import (
 )
 
 const (
-	// maxFormReads bounds the samples of one search, and also its reads of the other keys.
+	// maxFormReads bounds each of a spot check's two rounds of reads: the samples of all forms, and then the other keys
+	// of the forms that may have locks.
 	maxFormReads = 1000
 	// A key of more than maxSampledBytes is taken for data.
 	maxSampledBytes = 1024
 )
 
-// read adds keys to the scan's [sampledKeys].
+// read reads keys within the bounds and the ACL, and adds them to the scan's [sampledKeys].
 func (s *spotCheck) read(ctx context.Context, c *cost, names []string) error {
 	state := &s.scan.forms
 	names = names[:min(len(names), maxFormReads, state.keys.room())]
@@ -42,7 +43,7 @@ func (s *spotCheck) read(ctx context.Context, c *cost, names []string) error {
 	return nil
 }
 
-// skipLarge uses MEMORY USAGE, which does not reset the idle time.
+// skipLarge marks the keys that are too large to be locks. It uses MEMORY USAGE, which does not reset the idle time.
 func (s *spotCheck) skipLarge(ctx context.Context, c *cost, names []string) error {
 	if !s.allowed("MEMORY") {
 		return nil
@@ -91,7 +92,7 @@ func (s *spotCheck) skip(name string) {
 	s.scan.forms.keys.put(name, sampledKey{class: notSampled})
 }
 
-// recordRejectionIn is [server.note] for a reply that may have no error.
+// recordRejectionIn is [server.recordRejection] for a reply that may have no error.
 func (srv *server) recordRejectionIn(command string, reply *redis.Cmd) {
 	if err := reply.Err(); err != nil && !nilReply(err) {
 		srv.recordRejection(command, err)

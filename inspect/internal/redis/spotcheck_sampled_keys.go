@@ -13,24 +13,25 @@ import (
 // maxSampledKeys bounds the memory of [sampledKeys].
 const maxSampledKeys = 20_000
 
-// sampledKeys has the keys that were read for the search by forms, and have no row. The search does not read them
-// again while they exist, since only the first read shows the idle time.
+// sampledKeys has the keys that were read for spot checks, and have no row. A spot check does not read them again while
+// they exist, since only the first read shows the idle time.
 type sampledKeys struct {
 	byName map[string]sampledKey
-	// unsaved has the reads of this poll that are for [Options.Unlisted].
+	// unsaved has the reads of this poll that have reset an idle time. They go to [Options.Unlisted], which saves the
+	// ages.
 	unsaved []store.Question
 }
 
 type sampledKey struct {
 	class     sampledClass
-	isOutside bool             // the passes count it as not read
+	isOutside bool             // the scan itself skips the key, and counts it as not read
 	sample    *evidence.Sample // nil for data that no client would use as a lock
 }
 
 type sampledClass uint8
 
 const (
-	notSampled sampledClass = iota // also a key that is too large, or denied
+	notSampled sampledClass = iota // not read, which includes keys that are too large or denied
 	sampledData
 	sampledToken // a random token with a long TTL, which is a possible lock only if few names resemble its own
 	sampledPossible
@@ -44,7 +45,7 @@ func (srv *server) maySample(name string) bool {
 	return !isCompanion && (libraries.Suggests(name) || libraries.MayNameJob(name))
 }
 
-// keepSample takes a read of a key that has no row.
+// keepSample keeps the read of a key that has no row, so that a spot check need not read it again.
 func (srv *server) keepSample(s *scanState, name string, sample evidence.Sample) {
 	if !s.forms.isEnabled || sample.Presence != evidence.Present || !srv.maySample(name) {
 		return
@@ -65,7 +66,7 @@ func (srv *server) keepSample(s *scanState, name string, sample evidence.Sample)
 	}
 }
 
-// classifySample returns the class that a key would have as a row of the search.
+// classifySample returns the class that a key would have if a spot check listed it.
 func (srv *server) classifySample(name string, sample *evidence.Sample) sampledClass {
 	if sample.Content() != evidence.Legible || sample.Free() {
 		return sampledData
@@ -80,19 +81,19 @@ func (srv *server) classifySample(name string, sample *evidence.Sample) sampledC
 		return sampledData
 	case is.Why != dialect.OnlyIsolated:
 		return sampledPossible
-	case sample.Never: // most are an application's single values
+	case sample.Never: // most such keys are an application's settings
 		return sampledData
 	}
 	return sampledToken
 }
 
-// isCachedRecord reports a key such as cache:page:bike-lock, which only a word of its name makes a possible lock.
+// isCachedRecord reports whether a key is cached data with a lock word in its name, such as cache:page:bike-lock.
 func isCachedRecord(name string, sample *evidence.Sample) bool {
 	return dialect.NamedLikeSetOnce(name) && dialect.IsRecord(sample.Reading.Entry().Value)
 }
 
-// hasAgeToSave reports whether a string may be a lock's. On independent nodes, one copy of a value that repeats
-// says nothing about the present hold.
+// hasAgeToSave reports whether a string may be a lock, so that its age is worth saving. On Redlock nodes that needs a
+// random token, since one node's copy of a repeating value may be from an earlier hold.
 func (srv *server) hasAgeToSave(name string, key sampledKey) bool {
 	if key.sample.StoresRandomToken(name) {
 		return true
@@ -101,7 +102,8 @@ func (srv *server) hasAgeToSave(name string, key sampledKey) bool {
 	return (mayBeLock || srv.marksJob(name, *key.sample)) && srv.of.topology != evidence.Redlock
 }
 
-// marksJob reports a key such as job:nightly with the value true, which lacks only a glob and a TTL to be a lock.
+// marksJob reports whether a key would be a lock if it had a TTL and a glob named it. An example is job:nightly with
+// the value true.
 func (srv *server) marksJob(name string, sample evidence.Sample) bool {
 	libraries := srv.of.libraries
 	libraries.Named = []string{dialect.PrefixGlob(name)}
@@ -111,7 +113,8 @@ func (srv *server) marksJob(name string, sample evidence.Sample) bool {
 	return isOneWord && libraries.Hints(name) && sample.Identify(&libraries, name, 0).Is == dialect.Lock
 }
 
-// reportUnlisted waits for the end of a request, when the server's facts show whether idle times are valid.
+// reportUnlisted passes the reads of keys without a row to [Options.Unlisted]. It runs at the end of a request, when
+// the facts show whether the server was saving, which makes idle times invalid.
 func (srv *server) reportUnlisted(r *report) {
 	if srv.Unlisted == nil || r.Err != nil || r.Facts.Saving {
 		return
@@ -123,8 +126,8 @@ func (srv *server) reportUnlisted(r *report) {
 
 func (k sampledKey) isFiltered() bool { return k.class != notSampled && !k.isOutside }
 
-// storedSince is an estimate, only for the order of rows. Waiters and earlier runs reset the idle time, so it also
-// uses how much of the usual TTL is gone. A key that lacks its siblings' TTL counts as the oldest by that measure.
+// storedSince estimates when a key was written, only to order the rows. Waiters and earlier runs reset the idle time,
+// so it also uses how much of the usual TTL is gone. A key without a TTL counts as if all of it were gone.
 func (k sampledKey) storedSince(usualTTL time.Duration) time.Time {
 	since := k.sample.ReadAt().Add(-max(0, usualTTL-k.ttl()))
 	if k.sample.Touched != nil && k.sample.TouchedAt().Before(since) {
@@ -141,7 +144,7 @@ func (k sampledKey) ttl() time.Duration {
 	return k.sample.Life
 }
 
-// usualTTL is the upper quartile, so that one long TTL does not make all other keys look old.
+// usualTTL is the upper quartile of the TTLs in a form, so that one long TTL does not make all other keys look old.
 func (k *sampledKeys) usualTTL(f *form) time.Duration {
 	var ttls []time.Duration
 	for _, name := range f.names {
@@ -181,14 +184,16 @@ func (k *sampledKeys) take(name string) sampledKey {
 	return key
 }
 
-// takeUnsaved leaves out the keys that have got a row since, whose ages are saved with that.
+// takeUnsaved returns and clears the unsaved reads. It leaves out the keys that have since got a row, since their ages
+// are saved with the row.
 func (k *sampledKeys) takeUnsaved(listed *store.NameSet) []store.Question {
 	unsaved := k.unsaved
 	k.unsaved = nil
 	return slices.DeleteFunc(unsaved, func(read store.Question) bool { return listed.Has(read.Key) })
 }
 
-// keepOnly drops the keys that are gone or have a row, and what the filter has read of large forms.
+// keepOnly drops the keys that are gone or have a row. Of a large form it also drops the keys that the [keyFilter] has
+// read.
 func (k *sampledKeys) keepOnly(forms []*form, listed *store.NameSet) {
 	kept := make(map[string]sampledKey, len(k.byName))
 	for _, f := range forms {
@@ -202,7 +207,8 @@ func (k *sampledKeys) keepOnly(forms []*form, listed *store.NameSet) {
 	k.byName = kept
 }
 
-// attachSamples gives another search the idle times that this one has reset.
+// attachSamples sets the reads of spot checks as the previous samples of their keys. They have the idle times from
+// before those reads.
 func (k *sampledKeys) attachSamples(about []store.Question) {
 	for n := range about {
 		key := k.get(about[n].Key)

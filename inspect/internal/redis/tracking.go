@@ -36,7 +36,7 @@ const (
 
 // credit is a token bucket of notifications.
 type credit struct {
-	rate, left float64 // per second, and as of at
+	rate, left float64 // the tokens that are added per second, and those that were left at the time at
 	at         time.Time
 }
 
@@ -141,7 +141,7 @@ func (t *tracker) add(n node.Notice) (why string) {
 	defer t.mu.Unlock()
 	now := t.now()
 	t.lastReceived = now
-	flushed := n.Written != nil && len(n.Written) == 0 // the server names no keys then
+	flushed := n.Written != nil && len(n.Written) == 0 // after a flush, the server names no keys
 	switch {
 	case !t.tracked.spend(len(n.Written), now):
 		return trackingOverrun
@@ -169,8 +169,8 @@ func (t *tracker) add(n node.Notice) (why string) {
 	return ""
 }
 
-// drain returns the names that were written since the last call. Tracking ends if no call
-// follows within next: the output is blocked, or the server has left the deployment.
+// drain returns the names that were written since the last call. Tracking ends if no further call follows within next.
+// That happens if dlock's output is blocked, or if the server has left the deployment.
 func (t *tracker) drain(next time.Duration) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -185,7 +185,7 @@ func (t *tracker) drain(next time.Duration) []string {
 func (t *tracker) stop(why string) {
 	t.mu.Lock()
 	if t.why == "" {
-		// Reading a flood of names would exceed the budget too.
+		// The pending names are dropped, since reading a flood of them would exceed the budget too.
 		t.why = why
 		t.ended = t.now()
 		t.names = nil
@@ -207,8 +207,8 @@ func (t *tracker) tracking() (since time.Time, why string) {
 	return t.since, t.why
 }
 
-// coverage is what the names that were drained at some time guarantee. A connection that has been silent
-// for longer than a lease guarantees nothing, although it may not have timed out yet.
+// coverage returns which writes are known to have been reported by the time drained. It covers nothing if the
+// connection has been silent for too long, even if it has not timed out yet.
 func (t *tracker) coverage(drained time.Time) coverage {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -228,8 +228,8 @@ func (t *tracker) end() (at time.Time, lasted time.Duration, why string) {
 	return t.ended, lasted, t.why
 }
 
-// trackedPrefixes returns the fixed prefixes of the globs, and whether each glob has one.
-// None is the prefix of another, which the server would reject.
+// trackedPrefixes returns the fixed prefixes of the globs, and whether each glob has one. No result begins with another
+// one, since the server rejects overlapping prefixes.
 func trackedPrefixes(globs []string) (prefixes []string, all bool) {
 	all = true
 	for _, glob := range globs {

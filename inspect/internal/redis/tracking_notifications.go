@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// mutedFor is how long notifications are not subscribed to after they have exceeded the budget.
+	// mutedFor is how long dlock stays unsubscribed after notifications have exceeded the budget.
 	mutedFor = time.Minute
-	// maxEndings bounds the endings that wait for the next poll.
+	// maxEndings bounds the deletions, expiries and evictions that are kept for the next poll.
 	maxEndings = 20_000
 	keyevent   = "__keyevent@"
 )
@@ -29,17 +29,17 @@ var endingEvents = map[string]evidence.EndCause{
 // notices is what a tracker keeps of keyspace notifications. The tracker's mutex guards it.
 type notices struct {
 	credit   credit
-	keyspace bool // a keyspace channel has delivered, so keyevent channels only repeat it
+	keyspace bool // a keyspace channel has delivered, so the keyevent channels are redundant
 	muted    time.Time
 	count    int
 	about    map[string]struct{} // keys whose notifications wake the Watch
-	written  map[string]struct{} // those that were written since the Watch last read them
+	written  map[string]struct{} // the keys in about that were written since the Watch last read them
 	endings  []evidence.KeyEnd
 	wake     chan<- struct{}
 }
 
-// noticePatterns are the channels for keys with these prefixes, or for all keys. Where the server's
-// setting cannot be read, listening shows whether it sends notifications.
+// noticePatterns returns the channel patterns for the keys with these prefixes, or for all keys unless complete is set.
+// flags is the setting notify-keyspace-events. If that is unknown, both kinds of channel are tried.
 func noticePatterns(flags evidence.Maybe[string], db int, prefixes []string, complete bool) (patterns []string) {
 	if !complete {
 		prefixes = []string{""}
@@ -70,7 +70,7 @@ func (n *notices) wanted(patterns []string, now time.Time) []string {
 	})
 }
 
-// take notes one notification, and returns its key if that matches.
+// take records one notification, and returns its key if that matches.
 func (n *notices) take(channel, message string, matches func(key string) bool, now time.Time) (key string, ok bool) {
 	if !n.credit.spend(1, now) {
 		n.muted = now

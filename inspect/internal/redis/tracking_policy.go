@@ -16,9 +16,10 @@ import (
 const (
 	// scanCost is the server time that SCAN is assumed to take per key.
 	scanCost = time.Microsecond
-	// The buffer of a stalled listener counts as used memory, and must not cause evictions or rejected
-	// writes. So the server stops sending before floodRate bytes a second could fill the room below
-	// maxmemory. With less room than memoryReserve, the leases would be too short to renew.
+	// If dlock stalls, the server buffers its notifications. That buffer must not cause evictions or rejected writes,
+	// so the server sends only for the length of a lease, at most longestLease.
+	// A lease is too short for floodRate bytes a second to fill the room below maxmemory. With less room than
+	// memoryReserve, leases would be too short to renew, and tracking stays off.
 	floodRate, memoryReserve, longestLease = 250 << 20, 64 << 20, 2 * time.Second
 	// trackingPause is the first pause after tracking has ended. It doubles, up to
 	// maxTrackingPause, until a connection has lasted for trackingStable.
@@ -29,8 +30,8 @@ const (
 	drainGrace = 10 * time.Second
 )
 
-// hints decides when a server's writes are tracked. Tracked names only say which keys to
-// read before the scan reaches them. The scan remains the authority.
+// trackingPolicy decides when a server's writes are tracked. Tracked names only say which keys to read before the scan
+// reaches them. The scan still decides which keys exist.
 type trackingPolicy struct {
 	tracker atomic.Pointer[tracker] // the latest, which may have ended; nil for none
 
@@ -56,13 +57,14 @@ func (srv *server) slow(s *scanState, f *store.Find) bool {
 	return len(s.patterns) > 0 && isSlow
 }
 
-// expectedPassInterval is how far apart passes over so many keys are, before any was measured.
+// expectedPassInterval is how far apart the passes over this many keys are expected to be, before one has been
+// measured.
 func expectedPassInterval(keys int64, budget float64) time.Duration {
 	return time.Duration(float64(keys) * float64(scanCost) / budget)
 }
 
-// track starts or stops tracking as needed, notes the result in the scan's progress, and
-// returns the names that were written since the last poll.
+// track starts or stops tracking as needed, records the result in the scan's progress, and returns the names that were
+// written since the last poll.
 func (srv *server) track(ctx context.Context, s *scanState, f *store.Find, retry bool) []string {
 	match := slices.Concat(f.Match, f.Followed)
 	prefixes, all := trackedPrefixes(match)
@@ -88,7 +90,7 @@ func (srv *server) track(ctx context.Context, s *scanState, f *store.Find, retry
 	s.coverage = coverage{}
 
 	var names []string
-	if last := srv.tracking.tracker.Load(); last != nil { // before a new group replaces it
+	if last := srv.tracking.tracker.Load(); last != nil { // drained first, since new prefixes would replace this tracker
 		names = last.drain(2*f.Interval + drainGrace)
 	}
 	t := srv.tracker(ctx, f, match, prefixes, patterns, retry)
@@ -112,8 +114,8 @@ func (srv *server) track(ctx context.Context, s *scanState, f *store.Find, retry
 	return names
 }
 
-// mayTrackAll reports whether a search may have the server report all writes. That finds a short hold of a
-// new group, which a slow scan would miss. Where it exceeds the budget, only known prefixes are tracked.
+// mayTrackAll reports whether a search may have the server report all writes. That finds a short hold under a new kind
+// of name, which a slow scan would miss. If those reports exceed the budget, only known prefixes are tracked.
 func (srv *server) mayTrackAll() bool {
 	h := &srv.tracking
 	h.mu.Lock()
