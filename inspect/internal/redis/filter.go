@@ -1,0 +1,388 @@
+package redis
+
+import (
+	"context"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+	"dlock/lockcore/node"
+)
+
+// These limit the misses of a pass: keys that are read and turn out to be data. Locks do not count.
+const (
+	// The first missesFree misses are allowed whatever their names. After that, each family (names that differ only in
+	// IDs) is allowed missesOfFamily, so that a million sessions cannot crowd out a rare lock.
+	missesFree, missesOfFamily = 3000, 8
+	// maxMisses is the limit for all names of one [rank].
+	maxMisses = 10_000
+	// An idle read is one of a key whose name and TTL do not suggest a lock. A pass makes idleReadsFree of them
+	// whatever the names, then idleReadsOfFamily for each family, and maxIdleReads in all.
+	idleReadsFree, idleReadsOfFamily, maxIdleReads = 500, 2, 2000
+	// hitCredit is how many more misses a family is allowed for each lock found in it.
+	hitCredit = 8
+	// maxGroupReads bounds the reads of one group of keys that match no glob. It applies to a list for a person, which
+	// shows only a few keys of a group.
+	maxGroupReads = 1000
+	// dataAge is how long a key that was data is not read again.
+	dataAge = time.Minute
+)
+
+// keyFilter separates locks from data among the keys whose names do not decide that, with a bounded number of reads.
+// Package dialect classifies each key that is read.
+type keyFilter struct {
+	locks, before *store.NameSet // the locks of this pass, and those of the last pass
+	data          *store.NameSet
+	dataSince     time.Time
+	earlierData   *store.NameSet // the set data before dataSince, or nil
+	skipped       *store.NameSet // keys that were left out because of their TTL, without a read
+	forbidden     *store.NameSet // keys that are named like locks, but denied by the ACL
+	surplus       *store.NameSet // keys in data that are possible locks, but exceed the bounds of [possibleLocks]
+	// readAsFollowed has the keys that were read while their group was followed, and still were no locks. Another read
+	// would be of no use.
+	readAsFollowed *store.NameSet
+	// samples has the reads of the locks that the filter has just found. A read resets the idle time, so this first
+	// sample must be passed on.
+	samples map[string]evidence.Sample
+
+	// These fields are reset for each pass.
+	misses    map[uint64]int // the misses by family and by wide group, see [nameGroups]
+	missed    [ranks]int
+	idleReads int
+	idle      map[uint64]int // idleReads by family and by first word
+	unread    int            // names that were skipped because of the limits on misses and idle reads
+	denied    int            // names that are in forbidden
+	omitted   int            // names that are in surplus
+	reads     map[string]int // the reads by group; nil unless maxGroupReads applies
+	capped    int            // names that were skipped because of maxGroupReads or [otherLocks]
+}
+
+// begin resets the counts for a new pass.
+func (s *keyFilter) begin(now time.Time) {
+	if s.data == nil || now.Sub(s.dataSince) > dataAge {
+		s.earlierData = s.data
+		s.data = store.NewNameSet()
+		s.dataSince = now
+		s.skipped = store.NewNameSet()
+		s.forbidden = store.NewNameSet()
+		s.surplus = store.NewNameSet()
+		s.readAsFollowed = store.NewNameSet()
+	}
+	*s = keyFilter{
+		before:         s.locks,
+		data:           s.data,
+		dataSince:      s.dataSince,
+		earlierData:    s.earlierData,
+		skipped:        s.skipped,
+		forbidden:      s.forbidden,
+		surplus:        s.surplus,
+		readAsFollowed: s.readAsFollowed,
+
+		locks:   store.NewNameSet(),
+		samples: make(map[string]evidence.Sample),
+		misses:  make(map[uint64]int),
+		idle:    make(map[uint64]int),
+	}
+}
+
+// rank is how strongly a name suggests a lock. Each rank has its own limits, so that sessions that
+// match a library's pattern cannot crowd out a name with "lock" in it.
+type rank uint8
+
+const (
+	unhinted rank = iota
+	hinted
+	calledLock
+	ranks
+)
+
+// candidate is a name that is being filtered.
+type candidate struct {
+	nameGroups
+	name          string
+	rank          rank
+	firstOfFamily bool // it is the first of its family, and counts against its wide groups
+	followed      bool // its group is followed
+	passedOver    bool // earlier passes would not have listed it, so it need not be new
+}
+
+// admit reports whether a key may be read, and if so counts it as a miss until it proves to be a lock.
+func (s *keyFilter) admit(one *candidate, of *dialect.Libraries) bool {
+	bounded := s.missed[unhinted]+s.missed[hinted]+s.missed[calledLock] >= missesFree
+	misses := s.misses[one.family]
+	if bounded && misses >= missesOfFamily {
+		return false
+	}
+
+	if of.Hints(one.name) || of.IsUsed(one.name) || one.followed {
+		one.rank = hinted
+		if dialect.SaysLock(one.name) {
+			one.rank = calledLock
+		}
+	}
+	if s.missed[one.rank] >= maxMisses {
+		return false
+	}
+
+	one.firstOfFamily = bounded && misses == 0
+	if one.firstOfFamily {
+		for n, wideGroup := range one.wideGroups {
+			if s.misses[mix(wideGroup, uint64(one.rank))] >= familiesPerWideGroup[n] {
+				return false
+			}
+		}
+	}
+	s.count(one, 1)
+	return true
+}
+
+// admitInGroup reports whether maxGroupReads allows the read of an admitted key.
+func (s *keyFilter) admitInGroup(one *candidate) bool {
+	if s.reads == nil {
+		return true
+	}
+	group := dialect.GroupOf(one.name)
+	if s.reads[group] >= maxGroupReads {
+		s.count(one, -1) // the key is not read, so it is no miss
+		s.capped++
+		return false
+	}
+	s.reads[group]++
+	return true
+}
+
+func (s *keyFilter) count(one *candidate, misses int) {
+	s.misses[one.family] += misses
+	s.missed[one.rank] += misses
+	if one.firstOfFamily {
+		for _, wideGroup := range one.wideGroups {
+			s.misses[mix(wideGroup, uint64(one.rank))] += misses
+		}
+	}
+}
+
+// filterKeys returns the names that are locks or possible locks.
+func (srv *server) filterKeys(ctx context.Context, c *cost, scan *scanState, names []string) (locks []string, err error) {
+	s := &scan.filter
+	waiting := make([]candidate, 0, len(names))
+	for _, name := range names {
+		switch {
+		case s.locks.Has(name), s.wasListed(name):
+			scan.others.admit(name)
+			s.locks.Add(name)
+			locks = append(locks, name)
+		case scan.discover && srv.of.libraries.IsFollowed(name) && s.mayReadAsFollowed(name):
+			passedOver := s.wasLeftOut(name) || s.skipped.Has(name) || !srv.discovers(name)
+			waiting = append(waiting, candidate{
+				name:       name,
+				nameGroups: groupsOf(name),
+				followed:   true,
+				passedOver: passedOver,
+			})
+		case s.skipped.Has(name):
+			s.unread++ // counted here, so that a deleted key stops counting
+		case s.forbidden.Has(name):
+			s.denied++
+		case !s.data.Has(name), srv.of.withoutTTL.takeDue(name, &srv.of.libraries):
+			isSampled := scan.discover && !srv.isInScope(scan, name)
+			passedOver := isSampled || s.wasLeftOut(name)
+			waiting = append(waiting, candidate{name: name, nameGroups: groupsOf(name), passedOver: passedOver})
+		case s.surplus.Has(name):
+			s.omitted++
+		}
+	}
+
+	// The loop repeats, since each lock that is found raises the limit of its family.
+	for found := -1; found < len(locks); {
+		found = len(locks)
+		var admitted []candidate
+		rest := waiting[:0]
+		for _, one := range waiting {
+			switch {
+			case !scan.others.hasRoom(one.name):
+				s.capped++
+			case !s.admit(&one, &srv.of.libraries):
+				rest = append(rest, one)
+			case s.admitInGroup(&one):
+				admitted = append(admitted, one)
+			}
+		}
+		waiting = rest
+		if len(admitted) == 0 {
+			break
+		}
+		if admitted, err = srv.filterByTTL(ctx, c, s, admitted); err != nil {
+			return nil, err
+		}
+		if locks, err = srv.filterByValue(ctx, c, scan, admitted, locks); err != nil {
+			return nil, err
+		}
+	}
+	s.unread += len(waiting)
+	return locks, nil
+}
+
+func (s *keyFilter) wasListed(name string) bool { return s.before != nil && s.before.Has(name) }
+
+// wasLeftOut reports whether recent passes have skipped a name as data. The key may then have existed although those
+// passes did not list it.
+func (s *keyFilter) wasLeftOut(name string) bool {
+	return s.data.Has(name) || s.earlierData != nil && s.earlierData.Has(name)
+}
+
+func (s *keyFilter) mayReadAsFollowed(name string) bool {
+	return !s.readAsFollowed.Has(name) && !s.forbidden.Has(name)
+}
+
+// admitIdle reports whether a key with a long TTL or none may be read, and counts it if so.
+func (s *keyFilter) admitIdle(one *candidate) bool {
+	const firstWord = 2 // an index into nameGroups.wideGroups
+	wideGroup := one.wideGroups[firstWord]
+	crowded := s.idle[one.family] >= idleReadsOfFamily || s.idle[wideGroup] >= familiesPerWideGroup[firstWord]
+	if s.idleReads >= maxIdleReads || s.idleReads >= idleReadsFree && crowded {
+		return false
+	}
+	s.idleReads++
+	s.idle[one.family]++
+	s.idle[wideGroup]++
+	return true
+}
+
+// filterByTTL drops the keys that are not worth reading. PTTL does not reset the idle time.
+func (srv *server) filterByTTL(ctx context.Context, c *cost, s *keyFilter, candidates []candidate) ([]candidate, error) {
+	b := srv.batch()
+	ttls := make([]*redis.Cmd, len(candidates))
+	for n, one := range candidates {
+		if one.rank == unhinted {
+			ttls[n] = b.ask(ctx, "pttl", one.name)
+		}
+	}
+	if _, _, err := srv.send(ctx, c, b); err != nil {
+		return nil, err
+	}
+
+	worth := candidates[:0]
+	for n, one := range candidates {
+		if one.rank == unhinted {
+			ms, err := ttls[n].Int64()
+			idle := ms == -1 || clampTTL(ms) > dialect.LeaseMost
+			_, migrating := node.Redirected(err) // reading the key follows the redirect
+			failed := err != nil && !migrating
+			if failed || idle && !s.admitIdle(&one) {
+				s.unread++ // it may be a lock without a TTL
+				s.skipped.Add(one.name)
+				continue
+			}
+		}
+		worth = append(worth, one)
+	}
+	return worth, nil
+}
+
+// filterByValue reads keys, and appends those that are not data to locks.
+func (srv *server) filterByValue(
+	ctx context.Context, c *cost, scan *scanState, candidates []candidate, locks []string,
+) ([]string, error) {
+	s := &scan.filter
+	about := make([]store.Question, len(candidates))
+	for n, one := range candidates {
+		about[n].Key = one.name
+	}
+	srv.presumeAbsent(about, store.Request{Passed: scan.Began, PassedAll: scan.Unread == 0}, nil)
+	for n, one := range candidates {
+		if one.passedOver {
+			about[n] = store.Question{Key: one.name}
+		}
+	}
+	scan.forms.keys.attachSamples(about)
+	if err := srv.sample(ctx, c, about, sampleOptions{quiet: true}); err != nil {
+		return nil, err
+	}
+
+	for n, one := range candidates {
+		sample := about[n].Sample
+		is := sample.Identify(&srv.of.libraries, one.name, 0)
+		isData := is.Is == dialect.Data && is.Why != dialect.Sought
+		isUnproven := is.Is != dialect.Lock && scan.discover
+		unwanted := isData || isUnproven && !dialect.MatchesAny(scan.patterns, one.name)
+		mayBeRedlock := unwanted && srv.of.topology == evidence.Redlock && sample.MayBeRedlock(&srv.of.libraries, one.name)
+		mayBeLock := is.Is == dialect.Perhaps || mayBeRedlock
+		if one.followed && !isDenied(&sample) && mayBeLock {
+			unwanted = false
+		}
+		if unwanted && is.Is == dialect.Perhaps && srv.mayListPossible(one.name, &sample) {
+			unwanted = !srv.of.possible.admit(srv, &one)
+			if unwanted && !mayBeRedlock {
+				s.surplus.Add(one.name)
+				s.omitted++
+			}
+		}
+
+		switch {
+		case sample.Presence == evidence.Absent:
+			s.misses[one.family]-- // a key that disappears so soon may have been a lock
+		case unwanted && srv.hidesFromUser(&sample) && srv.of.libraries.Suggests(one.name):
+			s.forbidden.Add(one.name)
+			s.denied++
+		case unwanted:
+			s.data.Add(one.name)
+			if one.followed {
+				s.readAsFollowed.Add(one.name)
+			}
+			if is.Is == dialect.Perhaps && sample.Never {
+				srv.of.withoutTTL.add(one.name)
+			}
+			if mayBeRedlock && scan.others.admit(one.name) { // the same value on another node would make it a lock
+				s.samples[one.name] = sample
+				locks = append(locks, one.name)
+			} else {
+				srv.keepSample(scan, one.name, sample)
+				srv.keepFirstRead(scan, one.name, sample)
+			}
+		case !scan.others.admit(one.name):
+			s.count(&one, -1)
+			s.capped++
+		default:
+			s.count(&one, -1)
+			s.misses[one.family] -= hitCredit
+			s.locks.Add(one.name)
+			s.samples[one.name] = sample
+			locks = append(locks, one.name)
+		}
+	}
+	return locks, nil
+}
+
+// hidesFromUser reports whether the ACL denies a key. In a list for a person, that includes a collection which is
+// unread because the server rejects the commands for its type.
+func (srv *server) hidesFromUser(s *evidence.Sample) bool {
+	isUnread := s.Presence == evidence.Present && s.Reading != nil && s.Content() == evidence.Unread
+	if isDenied(s) || !isUnread || !srv.ForReader {
+		return isDenied(s)
+	}
+	how, isCollection := collections[s.Reading.Type()]
+	return isCollection && (!srv.allowed(how.size) || !srv.allowed(how.whole) || !srv.allowed(how.page))
+}
+
+// isDenied reports whether the ACL keeps the user from a key or its value.
+func isDenied(s *evidence.Sample) bool {
+	redirected := s.Reading != nil && s.Reading.Elsewhere
+	return s.Barred || s.Presence == evidence.Forbidden && !redirected
+}
+
+// attachSamples makes the samples taken while filtering the previous samples of their keys.
+func (s *keyFilter) attachSamples(about []store.Question) {
+	if len(s.samples) == 0 {
+		return
+	}
+	for n := range about {
+		if sample, ok := s.samples[about[n].Key]; ok {
+			about[n].Before = sample
+			about[n].Known = true
+		}
+	}
+	clear(s.samples)
+}

@@ -1,0 +1,138 @@
+package redis
+
+import (
+	"maps"
+	"sync"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// A plain SETNX lock has a word such as lock in its name, any value, and no TTL. It blocks its clients forever once its
+// holder dies, but a flag such as user:7:lock looks the same. A search therefore lists such keys as possible locks.
+// These constants bound them: in all, and among similar names (see [nameGroups]).
+const maxPossible, maxPossibleOfWideGroup, maxPossibleOfFamily = 50, 10, 3
+
+// possibleLocks has the possible locks that are listed. All nodes share it, so that they choose the same keys. It is
+// safe for concurrent use.
+type possibleLocks struct {
+	mu   sync.Mutex
+	keys map[string]possibleLock
+	// These have the keys that a spot check had listed, and that have since disappeared. A Watch may go on reading such
+	// a key for any length of time. When it is written again, it must still count as only a possible lock.
+	dropped, droppedEarlier map[string]bool
+}
+
+// maxDropped is more than the number of ended keys that a Watch keeps reading.
+const maxDropped = 1000
+
+type possibleLock struct {
+	family, wideGroup uint64
+	foundBy           *server
+	class             sampledClass // notSampled unless a spot check has listed it
+}
+
+func (l possibleLock) isSampled() bool { return l.class != notSampled }
+
+// mayListPossible reports whether a possible lock outside the globs is listed if the bounds allow it.
+func (srv *server) mayListPossible(name string, s *evidence.Sample) bool {
+	if !srv.ForReader || s.Presence != evidence.Present || !s.Never || isDenied(s) {
+		return false
+	}
+	return s.Reading.Type() == "string" && srv.of.libraries.Suggests(name)
+}
+
+// admit adds a key if the bounds allow it.
+func (l *possibleLocks) admit(foundBy *server, one *candidate) bool {
+	return l.add(foundBy, one, notSampled)
+}
+
+// admitSampled is admit for a key that a spot check has found.
+func (l *possibleLocks) admitSampled(foundBy *server, name string, class sampledClass) bool {
+	return l.add(foundBy, &candidate{name: name, nameGroups: groupsOf(name)}, class)
+}
+
+func (l *possibleLocks) add(foundBy *server, one *candidate, class sampledClass) bool {
+	const firstAndLastWord = 1 // an index into nameGroups.wideGroups
+	added := possibleLock{one.family, one.wideGroups[firstAndLastWord], foundBy, class}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, isListed := l.keys[one.name]
+	if !isListed && !l.hasRoomFor(added) {
+		return false
+	}
+	if l.keys == nil {
+		l.keys = make(map[string]possibleLock)
+		l.dropped = make(map[string]bool)
+	}
+	l.keys[one.name] = added
+	return true
+}
+
+func (l *possibleLocks) hasRoomFor(added possibleLock) bool {
+	ofSearch := 0 // spot checks have their own total, so as not to crowd out names with a lock word
+	ofFamily := 0
+	ofWideGroup := 0
+	for _, other := range l.keys {
+		if other.isSampled() == added.isSampled() {
+			ofSearch++
+		}
+		if other.family == added.family {
+			ofFamily++
+		}
+		if other.wideGroup == added.wideGroup {
+			ofWideGroup++
+		}
+	}
+	return ofSearch < maxPossible && ofWideGroup < maxPossibleOfWideGroup && ofFamily < maxPossibleOfFamily
+}
+
+// dropMissing removes a node's keys that its last pass has not found again. found is nil before the first pass.
+func (l *possibleLocks) dropMissing(node *server, found *store.NameSet) {
+	if found == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.dropped) >= maxDropped {
+		l.droppedEarlier = l.dropped
+		l.dropped = make(map[string]bool)
+	}
+	for key, one := range l.keys {
+		if one.foundBy != node || found.Has(key) {
+			continue
+		}
+		delete(l.keys, key)
+		if one.isSampled() {
+			l.dropped[key] = true
+		}
+	}
+}
+
+// dropSampled removes the possible locks of spot checks when a scan of all keys begins. That scan finds these keys
+// itself, and must classify them as it does other keys with similar names.
+func (l *possibleLocks) dropSampled() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	clear(l.dropped)
+	clear(l.droppedEarlier)
+	maps.DeleteFunc(l.keys, func(_ string, one possibleLock) bool { return one.class == sampledPossible })
+}
+
+// lists reports whether a key has a row as a possible lock. For a key from a spot check it stays true between two
+// holds, so that the row remains as a lock's would.
+func (l *possibleLocks) lists(key string) bool { return l.has(key) || l.isSampled(key) }
+
+// isSampled reports whether a spot check has listed a key, now or recently. It implements [dialect.Libraries.Sampled].
+func (l *possibleLocks) isSampled(key string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.dropped[key] || l.droppedEarlier[key] || l.keys[key].isSampled()
+}
+
+func (l *possibleLocks) has(key string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, isListed := l.keys[key]
+	return isListed
+}

@@ -1,0 +1,151 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/node"
+)
+
+// scriptsAge is how long the result of SCRIPT EXISTS is cached. The command is sent only for a lock
+// that several libraries may have written.
+const scriptsAge = 10 * time.Minute
+
+// scripts records which libraries' scripts a server has cached.
+type scripts struct {
+	asked time.Time
+	ran   func(library string) bool // nil: nothing is known
+}
+
+// queryScripts narrows down the library of ambiguous locks by the scripts that the server has cached.
+// One command covers all of them; it reads no data and loads no script.
+func (srv *server) queryScripts(ctx context.Context, c *cost, questions []*question) error {
+	isAmbiguous := func(q *question) bool {
+		return q.Sample.Presence == evidence.Present && q.Sample.Reading.Ambiguous()
+	}
+	if !slices.ContainsFunc(questions, isAmbiguous) {
+		return nil
+	}
+
+	srv.mu.Lock()
+	known := srv.scripts
+	srv.mu.Unlock()
+	if now := srv.Now(); srv.allowed("SCRIPT") && (known.asked.IsZero() || now.Sub(known.asked) >= scriptsAge) {
+		args := []any{"script", "exists"}
+		for _, f := range dialect.Fingerprints() {
+			args = append(args, f.SHA1)
+		}
+		b := srv.batch()
+		cmd := b.ask(ctx, args...)
+		if _, _, err := srv.send(ctx, c, b); err != nil {
+			return err
+		}
+		known = scripts{asked: now, ran: srv.readScripts(cmd)}
+		srv.mu.Lock()
+		srv.scripts = known
+		srv.mu.Unlock()
+	}
+	if known.ran == nil {
+		return nil
+	}
+
+	var unchanged *evidence.Recognition // most locks share one, which is checked only once
+	for _, q := range questions {
+		r := q.Sample.Reading
+		if q.Sample.Presence != evidence.Present || r.Recognised() == unchanged || !r.Ambiguous() {
+			continue
+		}
+		q.Sample.Reading = r.Refined(r.Decoded().Narrow(known.ran))
+		if q.Sample.Reading == r {
+			unchanged = r.Recognised()
+		}
+	}
+	return nil
+}
+
+// readScripts parses the reply to SCRIPT EXISTS. It returns nil after an error.
+func (srv *server) readScripts(cmd *redis.Cmd) func(library string) bool {
+	reply, err := cmd.Slice()
+	if err != nil {
+		srv.recordRejection("SCRIPT", err)
+		return nil
+	}
+	known := make([]bool, len(reply))
+	for n, one := range reply {
+		known[n] = one == int64(1) || one == true
+	}
+	return dialect.Ran(known)
+}
+
+// narrow narrows down the library by the cached result of SCRIPT EXISTS.
+func (srv *server) narrow(d dialect.Decoded) dialect.Decoded {
+	srv.mu.Lock()
+	ran := srv.scripts.ran
+	srv.mu.Unlock()
+	if ran == nil {
+		return d
+	}
+	return d.Narrow(ran)
+}
+
+func (srv *server) Scripting(ctx context.Context) evidence.Scripting {
+	b := srv.batch()
+	c := cost{}
+	// Neither command is valid, so nothing runs. The server first checks that a command exists and is permitted.
+	cmds := []interface{ Err() error }{b.ask(ctx, "eval", "", -1), b.ask(ctx, "evalsha", node.UnknownScript, -1)}
+	if _, _, err := srv.send(ctx, &c, b); err != nil {
+		return evidence.ScriptsRun
+	}
+
+	denied := false
+	for _, cmd := range cmds {
+		switch err := cmd.Err(); node.Classify(err) {
+		case node.Forbidden:
+			denied = true
+		case node.Refused:
+			if strings.Contains(err.Error(), unknownCommand) {
+				return evidence.ScriptsMissing
+			}
+		}
+	}
+	if !denied {
+		return evidence.ScriptsRun
+	}
+	return srv.needsScripts(ctx, &c)
+}
+
+// needsScripts decides whether it is a problem that the user may not run scripts. It is a problem if the user may write
+// lock keys by other commands.
+func (srv *server) needsScripts(ctx context.Context, c *cost) evidence.Scripting {
+	ask := func(args ...any) (string, error) {
+		b := srv.batch()
+		cmd := b.ask(ctx, args...)
+		if _, _, err := srv.send(ctx, c, b); err != nil {
+			return "", err
+		}
+		return cmd.Text()
+	}
+	user, err := ask("acl", "whoami")
+	if err != nil {
+		return evidence.ScriptsUnsettled
+	}
+	verdict, err := ask("acl", "dryrun", user, "set", srv.Prefix+"x", "x")
+	switch {
+	case node.Classify(err) == node.Refused:
+		// Redis before 7.0 has no DRYRUN. There a user who may run ACL is an administrator.
+		return evidence.ScriptsDenied
+	case err != nil:
+		return evidence.ScriptsUnsettled
+	case verdict != "OK" && refusesCommand(errors.New(verdict)):
+		return evidence.ScriptsUnneeded
+	default:
+		return evidence.ScriptsDenied
+	}
+}

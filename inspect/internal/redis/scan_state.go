@@ -1,0 +1,268 @@
+package redis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/internal/stall"
+	"dlock/inspect/store"
+)
+
+// scanState is the search of one node's keyspace, which a Watch continues in each poll.
+type scanState struct {
+	scanScope
+	store.Progress
+
+	pass    // the main pass
+	reader  pageReader
+	matched []*matchedPass
+	// wantsOnlyLocks is [Options.OnlyLockNames] for this poll, during the first pass.
+	wantsOnlyLocks bool
+	// leavesMatches says that too many names match the patterns. The search leaves those to a Stream, and goes on only
+	// for the locks with other names.
+	leavesMatches bool
+
+	pacer    *pacer
+	origin   cursorOrigin
+	restarts int // how often a pass began again, after a restart or failover
+	passSchedule
+
+	passNames
+	coverage coverage // what tracking has covered in the last poll
+}
+
+// scanScope is what a scan is to find.
+type scanScope struct {
+	exact       []string // full key names, which are read in each pass without a scan
+	patterns    []string
+	covering    string // one pattern for all of them
+	discover    bool   // see store.Find
+	giveUp      int    // see store.Find
+	isRepeated  bool   // the scan belongs to a Watch, and each poll limits its time
+	unthrottled bool
+}
+
+// passSchedule keeps repeated passes within their budget.
+type passSchedule struct {
+	budget     float64 // the share of the server's time
+	costs      stall.ScanCosts
+	lastSpent  time.Duration // the server time of the last complete pass
+	lastPasses recentPasses
+	nextDue    time.Time
+}
+
+// passNames is what a scan keeps of the names that it gets.
+type passNames struct {
+	seen        *store.NameSet // the locks of this pass, or of all nodes if it is shared
+	spare       *store.NameSet // the emptied set of the last pass, for reuse
+	shared      bool
+	found       []string            // a reused buffer for the result of scan
+	sightings   []evidence.Sighting // possible companions that have not been checked yet
+	undelivered undelivered
+	filter      keyFilter
+	others      *otherLocks // limits the other locks in a Watch for one key; otherwise nil
+	survey      survey
+	cacheSample cacheSample
+	forms       spotCheckState
+	siblings    *siblingCounter // nil unless this pass searches for isolated keys
+	named       namedSiblings   // from the pass that searched for isolated keys, once it has ended
+	firstNames  *scannedNames   // nil except at the start of a Watch that discovers locks
+}
+
+// newScan prepares a scan for the globs. A glob without wildcards is read directly, which needs no
+// pass over a large keyspace. A companion's name is still scanned for, to see whether it exists.
+func newScan(srv *server, globs []string, budget float64) scanState {
+	s := scanState{pacer: &pacer{server: srv}}
+	s.pacer.allow(allowance{share: singleScanShare, count: srv.ScanCount, pageBytes: srv.urgentBytes()})
+	s.budget = budget
+	for _, glob := range globs {
+		name, exact := dialect.GlobName(glob)
+		if _, beside := srv.of.libraries.Place(name); exact && !beside {
+			s.exact = append(s.exact, name)
+		} else {
+			s.patterns = append(s.patterns, glob)
+		}
+	}
+	s.covering = coveringPattern(s.patterns)
+	return s
+}
+
+// scanFor returns the scan that a search continues, or a new one.
+func (srv *server) scanFor(f *store.Find) *scanState {
+	if s, ok := f.Last.Cursor.(*scanState); ok {
+		s.budget = f.Budget
+		return s
+	}
+	s := new(newScan(srv, f.Match, f.Budget))
+	s.Cursor = s
+	s.giveUp = f.GiveUp
+	s.discover = f.Discover
+	s.isRepeated = f.Interval > 0
+	if slices.Contains(s.patterns, allNames) {
+		srv.of.possible.dropSampled()
+		s.forms.completesAll = srv.SampleForms && !s.discover && !s.isRepeated
+		s.forms.isEnabled = s.forms.completesAll
+	} else {
+		s.forms.isEnabled = srv.SampleForms && s.discover
+	}
+	if !s.isRepeated {
+		return s
+	}
+	s.others = newOtherLocks(&srv.of.options, &srv.of.libraries)
+	srv.others.Store(s.others)
+
+	if s.discover {
+		s.firstNames = newScannedNames(srv.Now())
+	}
+	if srv.needsAllNames(s) {
+		for _, pattern := range matchedPatterns(s) {
+			s.matched = append(s.matched, &matchedPass{pass: pass{pattern: pattern}})
+		}
+	}
+	// A Watch begins a new scan when its globs change. The earlier scan's readers must stop, or the two scans would use
+	// twice the share of the server's time.
+	if earlier := srv.pacer.Swap(s.pacer); earlier != nil {
+		earlier.replaced.Store(true)
+	}
+	return s
+}
+
+// While tracking finds the new locks, a Watch without a screen waits trackedScanFactor times as long between passes.
+const trackedScanFactor = 10
+
+// due reports whether a poll is to scan. background is [store.Find.Background].
+func (s *scanState) due(now time.Time, background bool) bool {
+	next := s.nextDue
+	if background && !next.IsZero() && s.isOnlyACheck() {
+		next = next.Add((trackedScanFactor - 1) * s.Every)
+	}
+	return s.running || !now.Before(next)
+}
+
+// isOnlyACheck reports whether the next pass can only confirm what is known. That is so if tracking has reported each
+// write under the patterns since the last pass began.
+func (s *scanState) isOnlyACheck() bool {
+	isGapless := s.Untracked == "" && !s.Tracked.IsZero() && !s.Tracked.After(s.Began)
+	return isGapless && namesAll(s.patterns)
+}
+
+// namesAll reports whether each key that matches the globs is read when it is written. That is not so for a glob
+// such as *.
+func namesAll(globs []string) bool {
+	return !slices.ContainsFunc(globs, func(glob string) bool { return !dialect.Names(glob) })
+}
+
+// givesUp reports whether the search ends because it has found more names than Find.GiveUp. A search that has already
+// read locks goes on, since a second search would find their idle times reset.
+func (s *scanState) givesUp(found []string) bool {
+	return !s.discover && s.exceeds(found) && len(s.filter.samples) == 0
+}
+
+func (s *scanState) exceeds(found []string) bool { return s.giveUp > 0 && len(found) > s.giveUp }
+
+// leaveMatches drops the unread names that match the patterns, after too many were found. A Stream will find those. The
+// search goes on for locks with other names, which a Stream does not find.
+func (s *scanState) leaveMatches() {
+	s.leavesMatches = true
+	s.found = slices.DeleteFunc(s.found, func(name string) bool {
+		_, wasRead := s.filter.samples[name]
+		return !wasRead && s.isLeftToStream(name)
+	})
+}
+
+func (s *scanState) isLeftToStream(name string) bool {
+	return s.leavesMatches && dialect.MatchesAny(s.patterns, name)
+}
+
+// begin starts a main pass. isolated is [Options.Isolated].
+func (s *scanState) begin(now time.Time, isolated bool) {
+	s.start(now)
+	s.origin = cursorOrigin{}
+	s.Cut = false
+	s.survey.begin(now)
+	s.filter.begin(now)
+	s.forms.begin(now)
+	s.cacheSample = cacheSample{}
+	s.siblings = nil
+	if isolated && s.discover && s.Passes == 0 {
+		s.siblings = newSiblingCounter()
+	}
+	if !s.shared {
+		s.seen = s.spare
+		s.spare = nil
+		if s.seen == nil {
+			s.seen = store.NewNameSet()
+		}
+	}
+}
+
+// finish ends a main pass, and schedules the next. keys is the size of the database.
+func (s *scanState) finish(keys int64) {
+	s.stopReaders()
+	s.running = false
+	s.Passes++
+	s.Unread = s.filter.unread
+	s.Denied = s.filter.denied
+	s.publishCounts(keys)
+	if s.Cut {
+		s.forms.counter = nil
+	}
+	if !s.shared {
+		// Reuse the set: the next pass finds about as many names, and growing it is expensive.
+		s.Names = s.seen.Len()
+		s.spare = s.seen
+		s.spare.Reset()
+		s.seen = nil
+	}
+	if !s.Cut && !s.shared { // a shared scan omits the names that other nodes have found
+		s.Began = s.started
+	}
+
+	spent := s.lastPasses.charge(timedPass{s.started, s.spent}, keys)
+	if s.pages == 1 {
+		// A pass of one page is one measurement, and a late reply must not delay the next pass for long. So the faster
+		// of the last two passes counts. A server that is really slow is slow in both.
+		spent = max(pageFloor, min(spent, s.lastSpent))
+	}
+	s.lastSpent = s.spent
+	s.Every = time.Duration(float64(spent) / s.budget)
+	s.nextDue = s.started.Add(s.Every)
+	if s.origin.hadOutage {
+		s.nextDue = time.Time{} // the next pass is due at once, since tracking has missed the outage
+	}
+}
+
+// publishCounts stores in the progress how many keys the last pass and the last spot check have left out. keys is the
+// size of the database.
+func (s *scanState) publishCounts(keys int64) {
+	s.publishSurvey(keys)
+	s.Outside = max(0, s.Outside-s.forms.counts.read-s.forms.counts.capped)
+	s.MorePossible = max(0, s.filter.omitted) + s.forms.counts.possible
+	s.Capped = s.filter.capped + s.forms.counts.capped
+	s.LargestGroup = s.forms.counts.largestGroup
+	s.SamplesDenied = s.forms.access.denied > 0
+	s.Unsampled = s.discover && s.survey.narrowed
+}
+
+// abandon makes the next scan start a new pass.
+func (s *scanState) abandon() {
+	s.stopReaders()
+	for _, m := range s.matched {
+		*m = matchedPass{pass: pass{pattern: m.pattern}}
+	}
+	s.running = false
+	s.sightings = nil
+	s.forms.counter = nil
+	s.nextDue = time.Time{}
+	if !s.shared {
+		s.seen = nil
+	}
+}
+
+// Found returns the locks that the last request has found, also if it was canceled.
+func (s *scanState) Found() []string {
+	// Find.Sort may have removed names from the buffer, which leaves empty ones.
+	return slices.DeleteFunc(slices.Clone(s.found), func(name string) bool { return name == "" })
+}

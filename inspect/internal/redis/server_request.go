@@ -1,0 +1,232 @@
+package redis
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+	"dlock/lockcore"
+)
+
+func (srv *server) Describe() store.Description {
+	return store.Description{
+		Name:      srv.name,
+		Addr:      srv.node.Addr(),
+		Timeout:   srv.node.Timeout(),
+		RepliedAt: srv.lastReply(),
+		Missing:   srv.broken != nil || srv.of.superseded.Load(),
+	}
+}
+
+// report is a [store.Report] under construction.
+type report struct {
+	store.Report
+	cost      cost
+	at        time.Time      // when a feed read its keys
+	unchanged *unchangedKeys // nil without a search
+
+	unlistedReads []store.Question // see [server.reportUnlisted]
+}
+
+func (srv *server) Look(ctx context.Context, q store.Request) store.Report {
+	isFirstPoll := q.Find != nil && !q.Answered && !q.Retry // a command exits if its first poll fails
+	r := report{cost: cost{answered: q.Answered, awaitsReconnect: q.Once || isFirstPoll}}
+	r.Err = srv.poll(ctx, q, &r)
+	return srv.finish(&r)
+}
+
+// finish adds the server's facts, its rejected commands and the cost to a report.
+func (srv *server) finish(r *report) store.Report {
+	if r.Err != nil {
+		srv.of.markStale()
+	}
+	r.Facts = srv.known()
+	r.Unlisted = srv.refusal("SCAN")
+	if r.Facts.Saving { // checked here, since the first request reads the facts after the keys
+		dropFrozenIdleTimes(r.Answers, r.Facts.NotSavingAt)
+	}
+	srv.reportUnlisted(r)
+	r.Denied, r.Removed = srv.denied()
+	r.Facts.NoConfig = slices.Contains(r.Removed, "CONFIG")
+	r.Facts.NoMonitor = r.Facts.NoMonitor || srv.node.MonitorRejected()
+	r.Commands = r.cost.commands
+	r.Wire = r.cost.wire
+	r.RTT = r.cost.rtt
+	return r.Report
+}
+
+// poll serves one request: it scans, reads the keys, and then reads the server's facts.
+func (srv *server) poll(ctx context.Context, q store.Request, r *report) error {
+	if srv.broken != nil {
+		return failure(srv.broken)
+	}
+	if err := srv.unreached.Swap(nil); err != nil {
+		return failure(*err)
+	}
+	if q.Retry {
+		srv.resetRejections()
+	}
+
+	c := &r.cost
+	r.Answers = q.About
+	if q.Find != nil {
+		if err := srv.find(ctx, q, r); err != nil {
+			return err
+		}
+	}
+	srv.attachFirstReads(r.Answers, srv.of.libraries.IsIsolated)
+	srv.presumeAbsent(r.Answers, q, r.unchanged)
+
+	start := *c
+	full := len(r.Answers) - q.InTurn
+	how := sampleOptions{plain: q.Plain, once: q.Once, unchanged: r.unchanged}
+	if err := srv.sample(ctx, c, r.Answers[:full], how); err != nil {
+		return err
+	}
+	r.Spent = c.since(start, full)
+
+	start = *c
+	if err := srv.sample(ctx, c, r.Answers[full:], sampleOptions{keys: q.Total, quiet: true}); err != nil {
+		return err
+	}
+	r.SpentInTurn = c.since(start, q.InTurn)
+
+	if c.commands == 0 {
+		if err := srv.ping(ctx, c); err != nil {
+			return err
+		}
+	}
+	if srv.mayHaveLost(r.Answers, q.Find != nil) || srv.mayHaveExpired(r.Answers) {
+		return srv.readFacts(ctx, c)
+	}
+	if q.Facts || srv.reconnected() {
+		// The facts are read last. The first command may have to connect, and such a long round trip would make the
+		// reading of the server's clock inexact.
+		return srv.refreshFacts(ctx, c)
+	}
+	return nil
+}
+
+// ping makes a round trip that takes almost none of the server's time. It sends TIME, since PING would need one more
+// permission. Where TIME is not known to work it sends PTTL, although the server counts that as a cache miss.
+func (srv *server) ping(ctx context.Context, c *cost) error {
+	b := srv.batch()
+	if srv.known().Clock.Known {
+		b.ask(ctx, "time")
+	} else {
+		b.ask(ctx, "pttl", lockcore.NodeKey(srv.Prefix))
+	}
+	_, _, err := srv.send(ctx, c, b)
+	return err
+}
+
+// find continues the scan if that is due, and adds the keys that it finds to those to read.
+func (srv *server) find(ctx context.Context, q store.Request, r *report) error {
+	f := q.Find
+	s := srv.scanFor(f)
+	var lost undelivered
+	if f.Anew {
+		s.Began = f.Last.Began // the caller does not count a pass that has ended in a failed poll
+		if err := srv.resume(ctx, &r.cost, s, f); err != nil {
+			return err
+		}
+		lost.names = s.undelivered.names
+		if s.running { // companions are not read again, so they are kept only if the server is the same
+			lost.companions = s.undelivered.companions
+		}
+	}
+
+	began := srv.Now()
+	lastDrained := s.coverage.drained
+	names, companions, err := srv.discover(ctx, r, s, f, q.Retry)
+	names = union(names, lost.names)
+	r.Companions = append(companions, lost.companions...)
+	r.Progress = new(s.Progress)
+	r.unlistedReads = s.forms.keys.takeUnsaved(s.filter.locks)
+	if s.isRepeated {
+		s.undelivered = undelivered{slices.Clone(names), slices.Clone(r.Companions)}
+	}
+	if err != nil {
+		return err
+	}
+	if s.givesUp(names) {
+		r.GaveUp = true
+		r.Companions = nil
+		return nil
+	}
+	r.GaveUp = s.leavesMatches
+
+	r.unchanged = srv.newUnchangedKeys(s, f, began, lastDrained, r.Written)
+	found, others := f.Sort(names)
+	s.filter.attachSamples(found)
+	r.Others = others
+	if len(r.Answers) == 0 {
+		r.Answers = found // avoids copying up to a million questions
+		return nil
+	}
+	full := len(r.Answers) - q.InTurn
+	r.Answers = slices.Insert(r.Answers, full, without(found, r.Answers[:full])...)
+	return nil
+}
+
+// without removes from found the keys that are already in others. It clears Ended for those keys, since the scan has
+// found them again.
+func without(found, others []store.Question) []store.Question {
+	if !slices.ContainsFunc(found, func(a store.Question) bool { return a.From != nil }) {
+		return found
+	}
+	asked := make(map[any]*store.Question, len(others))
+	for n := range others {
+		asked[others[n].From] = &others[n]
+	}
+	return slices.DeleteFunc(found, func(a store.Question) bool {
+		same := asked[a.From]
+		if same != nil {
+			same.Ended = false
+		}
+		return same != nil
+	})
+}
+
+// presumeAbsent gives each key that this node has never read a previous sample, which says that the key was absent when
+// the last complete scan began. That holds because SCAN returns every key that exists throughout. Until the first scan
+// is complete, a matched pass shows the same for the names that it matches.
+//
+// It leaves out the keys that the scan may have seen without listing them. Those are auxiliary keys, and names that do
+// not suggest a lock unless the scan has read all keys.
+func (srv *server) presumeAbsent(about []store.Question, q store.Request, unchanged *unchangedKeys) {
+	passed := cmp.Or(q.Passed, q.Matched)
+	if passed.IsZero() {
+		return
+	}
+	// A one-time request asks here for a key that only other nodes have reported. This node's filter may have left that
+	// key out, whatever its name.
+	mayOmitAny := q.Once && (q.Discovered || !q.PassedAll)
+	pass := &evidence.Trip{Sent: passed, Received: passed}
+	for n := range about {
+		a := &about[n]
+		if a.Known || srv.of.withoutTTL.has(a.Key) || srv.of.possible.has(a.Key) || srv.of.libraries.IsIsolated(a.Key) {
+			continue
+		}
+		isUnscanned := q.Passed.IsZero() && !srv.isMatched(a.Key, q.Match)
+		if isUnscanned || srv.others.Load().mayHaveSkipped(a.Key) {
+			continue
+		}
+		// The scan may have taken a key for data, before a trace showed that clients use it as a lock.
+		mayBeSkipped := !q.PassedAll && !srv.of.libraries.Hints(a.Key) || srv.of.libraries.IsUsed(a.Key)
+		outOfScope := q.Discovered && !srv.discovers(a.Key) // only a trace can have found it
+		if (mayOmitAny || mayBeSkipped || outOfScope) && !srv.of.libraries.Expects(a.Key) {
+			continue
+		}
+		if _, beside := srv.of.libraries.Place(a.Key); !beside {
+			a.Before = evidence.Sample{Presence: evidence.Absent, Asked: pass}
+			a.Known = true
+			if at := unchanged.absentUntil(a.Key, passed); at.After(passed) {
+				a.Before.Asked = &evidence.Trip{Sent: at, Received: at}
+			}
+		}
+	}
+}

@@ -1,0 +1,332 @@
+package redis
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/internal/keyname"
+)
+
+// A spot check finds locks whose names do not say that they are locks. After a pass, it sorts the names into forms
+// (names that differ only in IDs) and reads a few keys of each form. If one of them may be a lock and the form is
+// small, it reads the form's other keys too.
+// Data can have a value like a lock's, but it comes in thousands. A large form is therefore read only if its values
+// have a library's unmistakable format.
+
+// spotCheckEvery is the least time between two spot checks of a Watch that sample all forms.
+const spotCheckEvery = 5 * time.Second
+
+// spotCheckState is what a scan keeps from one spot check to the next.
+type spotCheckState struct {
+	isEnabled bool
+	// completesAll says that the scan is for all keys. The spot check then adds the locks that the filter's limits have
+	// left out.
+	completesAll bool
+	counter      *formCounter // nil unless a spot check is to follow this pass
+	nextDue      time.Time
+	followed     map[uint64]*followedForm
+	keys         sampledKeys
+	access       keyAccess
+	counts       spotCheckCounts // of the last spot check
+	// withoutLockHashes has the forms that a [hashSearch] need not try again.
+	withoutLockHashes map[uint64]bool
+}
+
+// spotCheckCounts counts the keys to which a spot check has given no row.
+type spotCheckCounts struct {
+	read         int    // keys that were read although the scan had skipped them
+	possible     int    // see MorePossible in [store.Progress]
+	capped       int    // see Capped in [store.Progress]
+	largestGroup string // the glob of the largest form that is only counted
+}
+
+func (f *spotCheckState) begin(now time.Time) {
+	f.counter = nil
+	if f.followed == nil {
+		f.followed = make(map[uint64]*followedForm)
+	}
+	if f.isEnabled && (f.searchesEachPass() || !now.Before(f.nextDue)) {
+		f.counter = newFormCounter()
+	}
+}
+
+// awaitsSpotCheck reports whether a pass has ended whose spot check has not run yet.
+func (s *scanState) awaitsSpotCheck() bool { return s.forms.counter != nil && !s.running }
+
+// postponesSpotCheck reports whether the spot check waits for the next poll. It does after the first pass of a Watch,
+// so that a person sees that pass's rows sooner.
+func (srv *server) postponesSpotCheck(s *scanState) bool {
+	mayHaveRows := s.Names > 0 || srv.of.serverCount() > 1
+	return srv.ForReader && s.isRepeated && s.Passes == 1 && mayHaveRows
+}
+
+// spotCheck is the state of one spot check.
+type spotCheck struct {
+	*server
+	scan     *scanState
+	forms    []*form
+	jobNames map[string]bool // nil until [spotCheck.isJobName] needs them
+	// cappedHashes counts the unread keys of the forms in which a [hashSearch] has found locks.
+	cappedHashes int
+}
+
+// runSpotCheck returns the locks and possible locks that the last pass has not listed. With an error, it returns what
+// it has found until then.
+func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]string, error) {
+	state := &s.forms
+	search := &spotCheck{server: srv, scan: s, forms: state.counter.sorted()}
+	byID := state.counter.forms
+	numbered := state.counter.numbered()
+	state.counter = nil // a failed spot check must not hold up the next pass
+	samplesAll := !srv.Now().Before(state.nextDue)
+	if samplesAll {
+		state.nextDue = srv.Now().Add(spotCheckEvery)
+	}
+	srv.of.possible.dropMissing(srv, s.filter.locks) // ended holds make room for new ones
+	state.keys.keepOnly(search.forms, s.filter.locks)
+
+	if err := search.read(ctx, c, search.samples(samplesAll)); err != nil {
+		return nil, err
+	}
+	opened, counted := search.choose()
+	var others []string
+	for _, f := range opened {
+		if samplesAll { // otherwise only followed forms are due, and were just read
+			others = append(others, search.unread(f.names)...)
+		}
+	}
+	if err := search.read(ctx, c, others); err != nil {
+		return nil, err
+	}
+
+	if s.isRepeated {
+		search.follow(opened, byID)
+	}
+	found := search.list(opened)
+	var err error
+	if samplesAll {
+		var hashes []string
+		hashes, err = search.findLockHashes(ctx, c, numbered)
+		found = append(found, hashes...)
+	}
+	state.counts = search.count(opened, counted)
+	s.Names += len(found)
+	s.publishCounts(srv.keyCount())
+	return found, err
+}
+
+// samples returns the keys to read first: the new keys of the followed forms. If ofAll is set, it adds keys of each
+// other form, until samplesPerForm of them have been read.
+func (s *spotCheck) samples(ofAll bool) []string {
+	var names, followed []string
+	for _, f := range s.forms {
+		if s.scan.forms.followed[f.id].isSearchedEachPass() && f.isSmall() {
+			followed = append(followed, s.unread(f.names)...)
+			continue
+		}
+		if !ofAll {
+			continue
+		}
+		known := countNames(f, s.scan.forms.keys.has)
+		missing := max(0, samplesPerForm-known)
+		unread := s.unread(f.first(samplesPerForm))
+		names = append(names, unread[:min(missing, len(unread))]...)
+	}
+	return append(names, followed...)
+}
+
+// unread returns those names that no read has covered yet, and that the scan itself will not read. It returns none if
+// SCAN had a pattern, since the sizes of the forms are then unknown.
+func (s *spotCheck) unread(names []string) (unread []string) {
+	if s.scan.survey.narrowed {
+		return nil
+	}
+	for _, name := range names {
+		if s.isLeftToSearch(name) && s.maySample(name) {
+			unread = append(unread, name)
+		}
+	}
+	return unread
+}
+
+func (s *spotCheck) isLeftToSearch(name string) bool {
+	isKnown := s.scan.forms.keys.has(name) || s.isListed(name) || s.scan.filter.data.Has(name)
+	return !isKnown && (s.scan.forms.completesAll || !s.isInScope(s.scan, name))
+}
+
+// choose returns the forms that may have locks. All keys of the opened forms are to be read, and the small forms come
+// first. The counted forms are too large for that, so only their number of keys is reported.
+func (s *spotCheck) choose() (opened, counted []*form) {
+	var large []*form
+	for _, f := range s.forms {
+		switch {
+		case !slices.ContainsFunc(f.names, s.isListed) && !slices.ContainsFunc(f.names, s.deservesRow):
+		case f.isSmall():
+			opened = append(opened, f)
+		case s.isInScope(s.scan, f.names[0]): // the scan's keyFilter reads and counts these keys
+		case slices.ContainsFunc(f.names, s.isUnmistakable):
+			large = append(large, f)
+		case f.stems > 0 && !slices.ContainsFunc(f.names, s.deservesRow): // the lock order123 says nothing of user1
+		default:
+			counted = append(counted, f)
+		}
+	}
+	return append(opened, large...), counted
+}
+
+func (s *spotCheck) isListed(name string) bool {
+	return s.scan.filter.locks.Has(name) || s.of.libraries.IsIsolated(name)
+}
+
+func (s *spotCheck) isLock(name string) bool {
+	return s.isUnmistakable(name) || s.isSingleRedisPyLock(name)
+}
+
+func (s *spotCheck) isUnmistakable(name string) bool {
+	return s.scan.forms.keys.get(name).class == sampledLock
+}
+
+// isSingleRedisPyLock reports whether a key has redis-py's token under a job's name, such as ledger-close.
+// Reset tokens and job handles can have the same value, but they have an ID in their names. That ID may be an email
+// address, or a word after a colon as in pwreset:alice.
+func (s *spotCheck) isSingleRedisPyLock(name string) bool {
+	key := s.scan.forms.keys.get(name)
+	if key.class != sampledPossible || key.sample.Reading.Recognised().Library != "redis-py" {
+		return false
+	}
+	libraries := &s.of.libraries
+	mayNameUser := strings.Contains(name, "@") || strings.Contains(name, ":") && !libraries.Hints(name)
+	return !mayNameUser && key.sample.Identify(libraries, name, 0).Is == dialect.Lock && s.isJobName(name)
+}
+
+// deservesRow reports whether a sampled key that has no row should get one. Possible locks get one only if a person
+// reads the list, or if the scan is for all keys.
+func (s *spotCheck) deservesRow(name string) bool {
+	listsPossible := s.ForReader || s.scan.forms.completesAll
+	switch s.scan.forms.keys.get(name).class {
+	case sampledLock:
+		return true
+	case sampledPossible:
+		return listsPossible || s.isLock(name)
+	case sampledToken:
+		return listsPossible && s.isJobName(name)
+	}
+	return false
+}
+
+// isJobName reports whether [server.findIsolated] would consider a name.
+func (s *spotCheck) isJobName(name string) bool {
+	if !keyname.HasOnlyWords(name) || s.scan.survey.narrowed {
+		return false
+	}
+	if s.jobNames == nil {
+		siblings := newSiblingCounter()
+		for _, f := range s.forms {
+			for _, other := range f.first(maxSingleWords + 1) {
+				siblings.add(other, &s.of.libraries)
+			}
+		}
+		s.jobNames = make(map[string]bool)
+		for _, rare := range siblings.rareNames() {
+			s.jobNames[rare] = true
+		}
+	}
+	return s.jobNames[name]
+}
+
+// list adds the locks of the opened forms to the pass, and returns their names. It adds possible locks as far as the
+// bounds allow, the oldest first, since an old one may be stuck. The rest wait for a later spot check.
+func (s *spotCheck) list(opened []*form) (found []string) {
+	type row struct {
+		sampledKey
+		name  string
+		form  *form
+		since time.Time
+	}
+	var rows []row
+	possibleRows := make(map[*form]int)
+	for _, f := range opened {
+		possibleRows[f] = countNames(f, s.of.possible.has)
+		usualTTL := s.scan.forms.keys.usualTTL(f)
+		for _, name := range f.names {
+			if s.deservesRow(name) && !s.isListed(name) && !s.isOnlyCounted(f, name, usualTTL) {
+				key := s.scan.forms.keys.get(name)
+				rows = append(rows, row{key, name, f, key.storedSince(usualTTL)})
+			}
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b row) int { return a.since.Compare(b.since) })
+
+	for _, r := range rows {
+		needsRoom := !s.isLock(r.name) && !s.of.possible.has(r.name) // another node may have chosen it
+		if needsRoom {
+			hasRoom := possibleRows[r.form] < maxPossibleOfFamily
+			if !hasRoom || !s.of.possible.admitSampled(s.server, r.name, r.class) {
+				continue
+			}
+			possibleRows[r.form]++
+		}
+		s.addToPass(r.name, s.scan.forms.keys.take(r.name))
+		found = append(found, r.name)
+	}
+	return found
+}
+
+// addToPass treats a key as if the pass had found it, so that later passes keep it.
+func (s *spotCheck) addToPass(name string, key sampledKey) {
+	filter := &s.scan.filter
+	filter.locks.Add(name)
+	filter.samples[name] = *key.sample
+	if filter.surplus.Has(name) {
+		filter.omitted--
+	}
+	if key.isOutside {
+		s.scan.survey.outside--
+	}
+	if s.scan.forms.completesAll {
+		s.of.addedToAll.Store(name, true)
+	}
+}
+
+func (d *deployment) isAddedToAll(key string) bool {
+	if !d.options.SampleForms {
+		return false
+	}
+	_, isAdded := d.addedToAll.Load(key)
+	return isAdded
+}
+
+func (s *spotCheck) count(opened, counted []*form) spotCheckCounts {
+	keys := &s.scan.forms.keys
+	counts := spotCheckCounts{read: keys.countReadOutside(), capped: s.cappedHashes}
+	isUncounted := func(name string) bool { return s.deservesRow(name) && !s.scan.filter.surplus.Has(name) }
+	for _, f := range opened {
+		counts.possible += countNames(f, isUncounted)
+		if !f.isSmall() && !s.scan.isRepeated { // a Watch follows the group, and so reads the rest
+			counts.capped += f.count - countNames(f, s.isListed) - countNames(f, keys.has)
+		}
+	}
+	for _, f := range counted {
+		counts.possible += f.count - countNames(f, s.isListed)
+	}
+	if len(counted) > 0 {
+		largest := slices.MaxFunc(counted, func(a, b *form) int { return a.count - b.count })
+		group := dialect.GroupOf(largest.names[0])
+		if dialect.GlobMatches(group, largest.names[len(largest.names)-1]) { // false if the form's IDs look like words
+			counts.largestGroup = group
+		}
+	}
+	return counts
+}
+
+func countNames(f *form, meets func(name string) bool) (count int) {
+	for _, name := range f.names {
+		if meets(name) {
+			count++
+		}
+	}
+	return count
+}

@@ -1,0 +1,229 @@
+package redis
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// maxSampledKeys bounds the memory of [sampledKeys].
+const maxSampledKeys = 20_000
+
+// sampledKeys has the keys that were read for spot checks, and have no row. A spot check does not read them again while
+// they exist, since only the first read shows the idle time.
+type sampledKeys struct {
+	byName map[string]sampledKey
+	// unsaved has the reads of this poll that have reset an idle time. They go to [Options.Unlisted], which saves the
+	// ages.
+	unsaved []store.Question
+}
+
+type sampledKey struct {
+	class     sampledClass
+	isOutside bool             // the scan itself skips the key, and counts it as not read
+	sample    *evidence.Sample // nil for data that no client would use as a lock
+}
+
+type sampledClass uint8
+
+const (
+	notSampled sampledClass = iota // not read, which includes keys that are too large or denied
+	sampledData
+	sampledToken // a random token with a long TTL, which is a possible lock only if few names resemble its own
+	sampledPossible
+	sampledLock
+)
+
+// maySample reports whether a name suggests a lock, or at least no secret or data.
+func (srv *server) maySample(name string) bool {
+	libraries := &srv.of.libraries
+	_, isCompanion := libraries.Place(name)
+	return !isCompanion && (libraries.Suggests(name) || libraries.MayNameJob(name))
+}
+
+// keepSample keeps the read of a key that has no row, so that a spot check need not read it again.
+func (srv *server) keepSample(s *scanState, name string, sample evidence.Sample) {
+	if !s.forms.isEnabled || sample.Presence != evidence.Present || !srv.maySample(name) {
+		return
+	}
+	keys := &s.forms.keys
+	key := sampledKey{class: srv.classifySample(name, &sample), isOutside: !s.filter.data.Has(name)}
+	isString := sample.Content() == evidence.Legible && sample.Reading.Type() == "string"
+	isShortString := isString && !dialect.IsRecord(sample.Reading.Entry().Value)
+	if key.class != sampledData || isShortString {
+		key.sample = &sample
+	}
+	if !keys.has(name) {
+		keys.put(name, key)
+	}
+	hasResetIdleTime := sample.IdleAsked && !sample.OwnRead().KeptIdleTime()
+	if isShortString && hasResetIdleTime && srv.hasAgeToSave(name, key) {
+		keys.unsaved = append(keys.unsaved, store.Question{Key: name, Sample: sample})
+	}
+}
+
+// classifySample returns the class that a key would have if a spot check listed it.
+func (srv *server) classifySample(name string, sample *evidence.Sample) sampledClass {
+	if sample.Content() != evidence.Legible || sample.Free() {
+		return sampledData
+	}
+	libraries := srv.of.libraries
+	libraries.Sampled = func(string) bool { return true }
+	is := sample.Identify(&libraries, name, 0)
+	switch {
+	case is.Is == dialect.Lock:
+		return sampledLock
+	case is.Is == dialect.Data, isCachedRecord(name, sample):
+		return sampledData
+	case is.Why != dialect.OnlyIsolated:
+		return sampledPossible
+	case sample.Never: // most such keys are an application's settings
+		return sampledData
+	}
+	return sampledToken
+}
+
+// isCachedRecord reports whether a key is cached data with a lock word in its name, such as cache:page:bike-lock.
+func isCachedRecord(name string, sample *evidence.Sample) bool {
+	return dialect.NamedLikeSetOnce(name) && dialect.IsRecord(sample.Reading.Entry().Value)
+}
+
+// hasAgeToSave reports whether a string may be a lock, so that its age is worth saving. On Redlock nodes that needs a
+// random token, since one node's copy of a repeating value may be from an earlier hold.
+func (srv *server) hasAgeToSave(name string, key sampledKey) bool {
+	if key.sample.StoresRandomToken(name) {
+		return true
+	}
+	mayBeLock := key.class == sampledPossible || dialect.NamesWorker(key.sample.Reading.Entry().Value)
+	return (mayBeLock || srv.marksJob(name, *key.sample)) && srv.of.topology != evidence.Redlock
+}
+
+// marksJob reports whether a key would be a lock if it had a TTL and a glob named it. An example is job:nightly with
+// the value true.
+func (srv *server) marksJob(name string, sample evidence.Sample) bool {
+	libraries := srv.of.libraries
+	libraries.Named = []string{dialect.PrefixGlob(name)}
+	sample.Never = false
+	sample.Life = time.Minute
+	isOneWord := !strings.Contains(sample.Reading.Entry().Value, " ")
+	return isOneWord && libraries.Hints(name) && sample.Identify(&libraries, name, 0).Is == dialect.Lock
+}
+
+// reportUnlisted passes the reads of keys without a row to [Options.Unlisted]. It runs at the end of a request, when
+// the facts show whether the server was saving, which makes idle times invalid.
+func (srv *server) reportUnlisted(r *report) {
+	if srv.Unlisted == nil || r.Err != nil || r.Facts.Saving {
+		return
+	}
+	for _, read := range r.unlistedReads {
+		srv.Unlisted(read.Key, read.Sample)
+	}
+}
+
+func (k sampledKey) isFiltered() bool { return k.class != notSampled && !k.isOutside }
+
+// storedSince estimates when a key was written, only to order the rows. Waiters and earlier runs reset the idle time,
+// so it also uses how much of the usual TTL is gone. A key without a TTL counts as if all of it were gone.
+func (k sampledKey) storedSince(usualTTL time.Duration) time.Time {
+	since := k.sample.ReadAt().Add(-max(0, usualTTL-k.ttl()))
+	if k.sample.Touched != nil && k.sample.TouchedAt().Before(since) {
+		return k.sample.TouchedAt()
+	}
+	return since
+}
+
+// ttl is what remained at the read, or 0.
+func (k sampledKey) ttl() time.Duration {
+	if k.sample == nil || k.sample.Never {
+		return 0
+	}
+	return k.sample.Life
+}
+
+// usualTTL is the upper quartile of the TTLs in a form, so that one long TTL does not make all other keys look old.
+func (k *sampledKeys) usualTTL(f *form) time.Duration {
+	var ttls []time.Duration
+	for _, name := range f.names {
+		ttl := k.get(name).ttl()
+		if ttl > 0 {
+			ttls = append(ttls, ttl)
+		}
+	}
+	if len(ttls) == 0 {
+		return 0
+	}
+	slices.Sort(ttls)
+	return ttls[len(ttls)*3/4]
+}
+
+func (k *sampledKeys) room() int { return maxSampledKeys - len(k.byName) }
+
+func (k *sampledKeys) get(name string) sampledKey { return k.byName[name] }
+
+func (k *sampledKeys) has(name string) bool {
+	_, found := k.byName[name]
+	return found
+}
+
+func (k *sampledKeys) put(name string, key sampledKey) {
+	if k.byName == nil {
+		k.byName = make(map[string]sampledKey)
+	}
+	if k.room() > 0 {
+		k.byName[name] = key
+	}
+}
+
+func (k *sampledKeys) take(name string) sampledKey {
+	key := k.byName[name]
+	delete(k.byName, name)
+	return key
+}
+
+// takeUnsaved returns and clears the unsaved reads. It leaves out the keys that have since got a row, since their ages
+// are saved with the row.
+func (k *sampledKeys) takeUnsaved(listed *store.NameSet) []store.Question {
+	unsaved := k.unsaved
+	k.unsaved = nil
+	return slices.DeleteFunc(unsaved, func(read store.Question) bool { return listed.Has(read.Key) })
+}
+
+// keepOnly drops the keys that are gone or have a row. Of a large form it also drops the keys that the [keyFilter] has
+// read.
+func (k *sampledKeys) keepOnly(forms []*form, listed *store.NameSet) {
+	kept := make(map[string]sampledKey, len(k.byName))
+	for _, f := range forms {
+		for _, name := range f.names {
+			isNeeded := f.isSmall() || !k.get(name).isFiltered()
+			if k.has(name) && isNeeded && !listed.Has(name) {
+				kept[name] = k.get(name)
+			}
+		}
+	}
+	k.byName = kept
+}
+
+// attachSamples sets the reads of spot checks as the previous samples of their keys. They have the idle times from
+// before those reads.
+func (k *sampledKeys) attachSamples(about []store.Question) {
+	for n := range about {
+		key := k.get(about[n].Key)
+		if key.isOutside && key.sample != nil {
+			about[n].Before = *key.sample
+			about[n].Known = true
+		}
+	}
+}
+
+func (k *sampledKeys) countReadOutside() (count int) {
+	for _, key := range k.byName {
+		if key.isOutside {
+			count++
+		}
+	}
+	return count
+}

@@ -1,0 +1,226 @@
+package redis
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+const (
+	// scanCost is the server time that SCAN is assumed to take per key.
+	scanCost = time.Microsecond
+	// If dlock stalls, the server buffers its notifications. That buffer must not cause evictions or rejected writes,
+	// so the server sends only for the length of a lease, at most longestLease.
+	// A lease is too short for floodRate bytes a second to fill the room below maxmemory. With less room than
+	// memoryReserve, leases would be too short to renew, and tracking stays off.
+	floodRate, memoryReserve, longestLease = 250 << 20, 64 << 20, 2 * time.Second
+	// trackingPause is the first pause after tracking has ended. It doubles, up to
+	// maxTrackingPause, until a connection has lasted for trackingStable.
+	trackingPause, maxTrackingPause, trackingStable = 2 * time.Second, 5 * time.Minute, time.Minute
+	// confirmWait is how long a poll waits for a new tracker, so that the scan begins after it.
+	confirmWait = 100 * time.Millisecond
+	// drainGrace is how late a poll may be before its tracker ends.
+	drainGrace = 10 * time.Second
+)
+
+// trackingPolicy decides when a server's writes are tracked. Tracked names only say which keys to read before the scan
+// reaches them. The scan still decides which keys exist.
+type trackingPolicy struct {
+	tracker atomic.Pointer[tracker] // the latest, which may have ended; nil for none
+
+	mu    sync.Mutex
+	pause time.Duration
+	// narrowUntil is when to try again to track all writes, after there were too many.
+	narrowUntil time.Time
+}
+
+// Suspend closes the tracking connection. A later poll opens a new one.
+func (srv *server) Suspend() {
+	if t := srv.tracking.tracker.Load(); t != nil {
+		t.stop(trackingSuspended)
+	}
+}
+
+// slow reports whether a pass takes longer than one poll. A faster scan needs no tracking.
+func (srv *server) slow(s *scanState, f *store.Find) bool {
+	expected := expectedPassInterval(srv.keyCount(), f.Budget)
+	// The time of a single page is mostly that of this machine and the network.
+	measuredSlow := s.pages > 1 && s.Every > f.Interval
+	isSlow := s.running || expected > f.Interval || measuredSlow
+	return len(s.patterns) > 0 && isSlow
+}
+
+// expectedPassInterval is how far apart the passes over this many keys are expected to be, before one has been
+// measured.
+func expectedPassInterval(keys int64, budget float64) time.Duration {
+	return time.Duration(float64(keys) * float64(scanCost) / budget)
+}
+
+// track starts or stops tracking as needed, records the result in the scan's progress, and returns the names that were
+// written since the last poll.
+func (srv *server) track(ctx context.Context, s *scanState, f *store.Find, retry bool) []string {
+	match := slices.Concat(f.Match, f.Followed)
+	prefixes, all := trackedPrefixes(match)
+	patterns := noticePatterns(srv.known().NotifyFlags, srv.node.DB(), prefixes, all)
+	if searches := f.Discover || !all; searches && srv.mayTrackAll() {
+		prefixes = []string{""}
+	} else if f.Discover {
+		all = false // a new group is found only by the scan
+	}
+
+	why := whyNotListen(srv.known())
+	if last := srv.tracking.tracker.Load(); why != "" {
+		prefixes = nil
+		patterns = nil
+	} else if len(prefixes) == 0 {
+		why = trackingNoPrefix
+	} else if !srv.slow(s, f) && (last == nil || len(last.prefixes) == 0) {
+		prefixes = nil
+	}
+
+	s.Tracked = time.Time{}
+	s.Untracked = why
+	s.coverage = coverage{}
+
+	var names []string
+	if last := srv.tracking.tracker.Load(); last != nil { // drained first, since new prefixes would replace this tracker
+		names = last.drain(2*f.Interval + drainGrace)
+	}
+	t := srv.tracker(ctx, f, match, prefixes, patterns, retry)
+	if t == nil {
+		return names
+	}
+
+	drained := srv.Now()
+	names = append(names, t.drain(2*f.Interval+drainGrace)...)
+	s.coverage = t.coverage(drained)
+	switch since, why := t.tracking(); {
+	case len(prefixes) == 0:
+	case why != "":
+		s.Untracked = why
+	case all:
+		s.Tracked = since
+	default:
+		s.Tracked = since
+		s.Untracked = trackingNoPrefix
+	}
+	return names
+}
+
+// mayTrackAll reports whether a search may have the server report all writes. That finds a short hold under a new kind
+// of name, which a slow scan would miss. If those reports exceed the budget, only known prefixes are tracked.
+func (srv *server) mayTrackAll() bool {
+	h := &srv.tracking
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t := h.tracker.Load(); t != nil && slices.Equal(t.prefixes, []string{""}) {
+		if ended, _, why := t.end(); why == trackingOverrun {
+			h.narrowUntil = ended.Add(maxTrackingPause)
+		}
+	}
+	return !srv.Now().Before(h.narrowUntil)
+}
+
+// tracker returns the tracker for these prefixes and patterns, nil if there are none.
+func (srv *server) tracker(ctx context.Context, f *store.Find, match, prefixes, patterns []string, retry bool) *tracker {
+	h := &srv.tracking
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	t := h.tracker.Load()
+	if t != nil && t.listensFor(match, prefixes, patterns) {
+		ended, lasted, why := t.end()
+		// A demoted primary rejects WAIT, which says nothing about its successor.
+		isNewServer := why != "" && srv.failedOverSince(ended)
+		if lasted >= trackingStable || isNewServer {
+			h.pause = trackingPause
+		}
+		rejected := why == trackingRefused || why == trackingNoWait
+		staysOff := func() bool { return rejected || srv.Now().Sub(ended) < h.pause }
+		if why == "" || !retry && !isNewServer && staysOff() {
+			return t
+		}
+	}
+
+	srv.Suspend()
+	if len(prefixes)+len(patterns) == 0 {
+		h.tracker.Store(nil)
+		return nil
+	}
+	h.pause = min(max(trackingPause, 2*h.pause), maxTrackingPause)
+	t = srv.startTracker(ctx, match, prefixes, patterns, f.Budget)
+	h.tracker.Store(t)
+	select {
+	case <-t.settled:
+	case <-time.After(confirmWait):
+	}
+	return t
+}
+
+func (t *tracker) listensFor(match, prefixes, patterns []string) bool {
+	// The globs only filter notifications.
+	filtersAlike := len(patterns) == 0 || slices.Equal(t.match, match)
+	return filtersAlike && slices.Equal(t.prefixes, prefixes) && slices.Equal(t.patterns, patterns)
+}
+
+// freeMemory is the room below maxmemory in bytes, or plenty where there is no limit.
+func freeMemory(f evidence.Facts) int64 {
+	if f.MaxMemory.Value == 0 {
+		return math.MaxInt64
+	}
+	return f.MaxMemory.Value - f.UsedMemory.Value
+}
+
+// whyNotListen says why a listener could harm the server, "" if it cannot.
+func whyNotListen(f evidence.Facts) string {
+	switch {
+	case !f.MaxMemory.Known || !f.UsedMemory.Known:
+		return trackingNoInfo
+	case freeMemory(f) < memoryReserve:
+		return trackingNoMemory
+	}
+	return ""
+}
+
+// leaseFor is how long a server may go on sending to a listener that has stalled.
+func leaseFor(f evidence.Facts) time.Duration {
+	seconds := float64(max(freeMemory(f), memoryReserve)) / floodRate
+	return time.Duration(min(seconds, longestLease.Seconds()) * float64(time.Second))
+}
+
+// readsWhenWritten reports whether a key is read as soon as tracking reports it. Other names wait for the
+// scan, which limits its reads of data.
+func (srv *server) readsWhenWritten(f *store.Find, name string) bool {
+	matches := dialect.MatchesAny(f.Match, name)
+	l := &srv.of.libraries
+	if matches && l.Expects(name) {
+		return true
+	}
+	return (matches || f.Discover) && l.Announces(name)
+}
+
+// splitWritten splits written names into locks to read and companions. A name may be that of a deleted key,
+// or of a key in another database.
+func (srv *server) splitWritten(
+	ctx context.Context, c *cost, f *store.Find, names []string,
+) (locks []string, companions []evidence.Sighting, err error) {
+	var sightings []evidence.Sighting
+	for _, name := range names {
+		if !srv.readsWhenWritten(f, name) {
+			continue
+		}
+		if one, ok := evidence.Sight(srv.of.libraries, name); ok {
+			sightings = append(sightings, one)
+		} else {
+			locks = append(locks, name)
+		}
+	}
+	more, companions, err := srv.checkCompanions(ctx, c, sightings)
+	return append(locks, more...), companions, err
+}

@@ -1,0 +1,74 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// go-redis checks whether the server has closed a pooled connection, but only on a plain socket. The node's own TLS
+// connections expose their socket for that (wrappedSocket), and those of a program's client do not.
+// A lock's command cannot be retried after a failure, so a PING first tests a connection that may have been idle.
+
+// shortestIdleTimeout is the least that a server's timeout setting can be.
+const shortestIdleTimeout = time.Second
+
+// guardWire adds the last hooks to a client that sends on a program's connections.
+func guardWire(client *redis.Client) {
+	client.AddHook(relay(recoverHugeReply))
+	if client.Options().TLSConfig != nil {
+		check := &idleCheck{poolSize: client.Options().PoolSize, used: make(map[int]time.Time)}
+		client.AddHook(relay(check.send))
+	}
+}
+
+// idleCheck estimates which pooled connections may have been idle. A pool hands out its most recently used connection
+// first, so the nth concurrent request gets the nth connection.
+type idleCheck struct {
+	poolSize int
+
+	mu       sync.Mutex
+	inFlight int
+	used     map[int]time.Time // by the connection's place in the pool
+}
+
+func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error) {
+	if ctx.Value(c) != nil { // the setup of a connection passes the hooks too
+		return next(ctx, r)
+	}
+	ctx = context.WithValue(ctx, c, true)
+	if r.piped && r.cmds[0].Name() == "multi" { // here next accepts only a transaction, and no PING
+		return next(ctx, r)
+	}
+
+	c.mu.Lock()
+	place := c.inFlight
+	began := time.Now()
+	idle := began.Sub(c.used[place]) >= shortestIdleTimeout
+	c.inFlight++
+	c.mu.Unlock()
+	defer func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.inFlight--
+		if Classify(err).Unanswered() {
+			clear(c.used)
+		} else {
+			c.used[place] = began
+		}
+	}()
+
+	// A closed connection fails at once, and go-redis discards it.
+	for closed := 0; idle && closed <= c.poolSize; closed++ {
+		err := next(ctx, request{[]redis.Cmder{redis.NewStatusCmd(ctx, "ping")}, r.piped})
+		_, inSetup := errors.AsType[*StageError](err)
+		idle = ClosedByPeer(err) && !inSetup
+		if !idle && (inSetup || Classify(err).Unanswered()) {
+			return r.fail(err)
+		}
+	}
+	return next(ctx, r)
+}
