@@ -9,7 +9,7 @@ import (
 	"text/template"
 
 	"github.com/prometheus/common/helpers/templates"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"dlock/ui/cli/internal/clitest/harness"
 )
