@@ -22,9 +22,12 @@ const reference = "../../../../docs/reference/"
 // helpFooter follows each command's options. The page says it once, at the top.
 const helpFooter = `See "dlock help options" for the global options, such as --node and -o.`
 
+// omittedHelp matches the paragraphs that the page leaves out: the examples, the closing pointer to the manual, and
+// the rule on naming a server, which the topic "connecting" has too.
+var omittedHelp = regexp.MustCompile(`(?m)^(Examples:|See docs/.*|Name the server with .*)\n(.+\n)*\n?`)
+
 func TestReferenceOfCommands(t *testing.T) {
 	root := cli.Commands()
-	examples := regexp.MustCompile(`(?m)^Examples:\n(  .*\n)+\n?`)
 	described := make(map[string]string)
 	var index []string
 	var commands, topics strings.Builder
@@ -42,7 +45,7 @@ func TestReferenceOfCommands(t *testing.T) {
 		if err := c.Help(); err != nil {
 			t.Fatal(err)
 		}
-		text := strings.TrimSpace(examples.ReplaceAllString(strings.ReplaceAll(help.String(), "\n"+helpFooter+"\n", ""), ""))
+		text := strings.TrimSpace(omittedHelp.ReplaceAllString(strings.ReplaceAll(help.String(), "\n"+helpFooter+"\n", ""), ""))
 		fmt.Fprintf(section, "\n## %s\n\n```text\n%s\n```\n%s", title, text, shared)
 	}
 	reftest.Section(t, reference+"commands.md", "help", func(string) string {
@@ -50,11 +53,11 @@ func TestReferenceOfCommands(t *testing.T) {
 	})
 }
 
-// hideRepeatedOptions hides the options for files and recordings that an earlier command has
+// hideRepeatedOptions hides the long shared options that an earlier command has
 // described in the same words, and returns a line that links there. described maps each to its command.
 func hideRepeatedOptions(c *cobra.Command, described map[string]string) string {
 	var links []string
-	for _, name := range []string{"at", "from", "record", "record-max"} {
+	for _, name := range []string{"at", "from", "record", "record-max", "sample-budget", "trust-restarts"} {
 		f := c.LocalFlags().Lookup(name)
 		if f == nil || c.Name() == "demo" { // it comes first, but a reader expects these options under top
 			continue
