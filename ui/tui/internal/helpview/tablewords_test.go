@@ -18,12 +18,12 @@ var word = regexp.MustCompile(`[A-Za-z]{2,}`)
 
 // cellSources has the files that write the table's cells, with their functions that do; nil stands for all.
 var cellSources = map[string][]string{
-	"../lockview/columns.go":    nil,
-	"../lockview/groupcell.go":  nil,
-	"../lockview/holdercell.go": {"lastHoldText", "holderCell"},
-	"../lockview/noquorum.go":   nil,
-	"../lockview/waiters.go":    nil,
-	"../lockview/grouprow.go":   {"badge"},
+	"../lockview/columns.go":         nil,
+	"../lockview/columns_group.go":   nil,
+	"../lockview/columns_holder.go":  {"lastHoldText", "holderCell"},
+	"../lockview/rows_no_quorum.go":  nil,
+	"../lockview/columns_waiters.go": nil,
+	"../lockview/groups_row.go":      {"badge"},
 
 	"../../../internal/lockdesc/client.go":  {"ID"},
 	"../../../internal/lockdesc/ttl.go":     {"Cell"},

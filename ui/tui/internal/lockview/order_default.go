@@ -11,8 +11,8 @@ import (
 	"dlock/ui/tui/internal/lockinfo"
 )
 
-// The default order. Problems and suspects have that of caserank.go. The other rows hold still: those of the first
-// scan go by name, and later ones are added below them. In a list with more than one page, seats.go may swap them.
+// The default order. Problems and suspects have that of order_problems_rank.go. The other rows hold still: those of the first
+// scan go by name, and later ones are added below them. In a list with more than one page, order_first_page.go may swap them.
 
 // section is a part of the default order.
 type section uint8

@@ -9,7 +9,7 @@ import (
 )
 
 // A worker that dies leaves more locks than the few that always keep their rows in a folded group. The others
-// get the table's free lines before the healthy locks of sparerows.go do.
+// get the table's free lines before the healthy locks of rows_spare.go do.
 
 // mayGetStuckRow reports whether lock i, which has no row yet, may be that of a dead holder. A problem such as a
 // missing vote ends with each short hold, so more rows for it could not be read.

@@ -1,12 +1,12 @@
 // Package lockview is the table of locks, with the panel about the selected lock. A column is one
-// entry in columns.go, and fit.go decides which columns have room. groups.go folds the rows that folding.go,
-// quietgroups.go and leakrows.go choose, leaderrows.go puts missing leaders above them, ranking.go ranks them, and
-// stuckrows.go, sparerows.go and lanes.go fill the lines that are left.
-// votes.go and votespane.go draw the votes, and panelelsewhere.go points from a healthy row to the worst problem.
-// extras.go has what the view's owner may add. Sorting is an [Arrangement], a value that can run outside the event loop.
+// entry in columns.go, and columns_fit.go decides which columns have room. groups.go folds the rows that groups_folding.go,
+// groups_long_lived.go and groups_leak.go choose, rows_missing_leaders.go puts missing leaders above them, order_default.go ranks them, and
+// rows_stuck.go, rows_spare.go and lanes.go fill the lines that are left.
+// columns_votes.go and panel_votes.go draw the votes, and panel_worst_problem.go points from a healthy row to the worst problem.
+// view_extras.go has what the view's owner may add. Sorting is an [Arrangement], a value that can run outside the event loop.
 //
-// arrange.go filters and sorts the locks. cases.go takes the problems and suspects from the survey of package
-// diagnosis, and caserank.go keeps their order. ranking.go and freerows.go keep the other rows in place, and seats.go
+// order.go filters and sorts the locks. order_problems.go takes the problems and suspects from the survey of package
+// diagnosis, and order_problems_rank.go keeps their order. order_default.go and rows_free_locks.go keep the other rows in place, and order_first_page.go
 // brings held locks to the first page.
 package lockview
 
