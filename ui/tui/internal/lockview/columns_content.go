@@ -82,7 +82,7 @@ func (r row) content() (c content) {
 	c.waitTimes = l.Waiters.Known && !l.WaitersHeard()
 	c.tracedWaiters = l.WaitersHeard()
 	hasTracedHolder := l.Heard != nil && len(l.Heard.Holders) > 0
-	needsAttention := r.asked != nil || l.Status().Problem()
+	needsAttention := r.whyCase != nil || l.Status().Problem()
 	c.holderMatters = hasTracedHolder || needsAttention && lockdesc.HoldersOf(l).AreNamed()
 
 	showsAddresses := lockdesc.HoldersOf(l).First().Identity != lockdesc.ByName || l.WaitersHeard()
@@ -94,20 +94,20 @@ func (r row) content() (c content) {
 	return c
 }
 
-// noteContent adds what the rows on the screen have.
-func (v *View) noteContent() {
+// updateContent adds what the rows on the screen have.
+func (v *View) updateContent() {
 	rows := v.rowsBetween(v.Window())
 	v.seen.namedHolders = v.seen.namedHolders || holdersAreNamed(v.nearRows())
 	for _, r := range rows {
 		v.seen = v.seen.or(r.content())
 	}
 	for _, column := range sparseColumns {
-		v.noteUsage(column, rows)
+		v.updateUsage(column, rows)
 	}
-	v.noteNames(rows)
+	v.remeasureNames(rows)
 }
 
-func (v *View) noteUsage(column draw.ColumnID, rows []row) {
+func (v *View) updateUsage(column draw.ColumnID, rows []row) {
 	n := 0
 	free := 0 // such rows do not count, or the column would depend on how many locks are between two holds
 	for _, r := range rows {
@@ -136,9 +136,9 @@ func (v *View) noteUsage(column draw.ColumnID, rows []row) {
 	}
 }
 
-// noteNames makes room for a name that is longer than the measured ones, and gives it up when no row
+// remeasureNames makes room for a name that is longer than the measured ones, and gives it up when no row
 // has needed it for a while.
-func (v *View) noteNames(rows []row) {
+func (v *View) remeasureNames(rows []row) {
 	if len(rows) == 0 {
 		return
 	}

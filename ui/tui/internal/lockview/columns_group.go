@@ -17,8 +17,8 @@ func perMinute(perSecond float64) int { return int(perSecond * 60) }
 // hasOnlyPossibleLocks reports whether all keys of the row may be data.
 func (g *GroupRow) hasOnlyPossibleLocks() bool { return g.held == 0 && g.possible > 0 }
 
-// note follows the badge.
-func (g *GroupRow) note() text.Safe {
+// stateNote follows the badge.
+func (g *GroupRow) stateNote() text.Safe {
 	return fn.OnlyIf(g.muted > 0, "muted")
 }
 
@@ -56,7 +56,7 @@ func (g *GroupRow) afterSize(sc *screen.Context) text.Safe {
 	rate := perMinute(g.activity.acquisitions())
 	switch {
 	case g.suspects > 0:
-		return " + " + text.Count(g.suspects) + " " + noteSuspect
+		return " + " + text.Count(g.suspects) + " " + suspectNote
 	case g.isQuiet && g.possible > 0: // they may be nearly all of its keys
 		return " + " + text.Count(g.possible) + " possible"
 	case g.isQuiet && g.longHeld > 0: // the header counts them

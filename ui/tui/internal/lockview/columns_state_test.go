@@ -102,11 +102,11 @@ func TestABusyLockHasOnlyTheNotesThatLast(t *testing.T) {
 		change func(*row)
 	}{
 		{"● HELD", func(r *row) { r.lock.Flags = []inspect.Flag{inspect.NoExpiry} }},
-		{"● HELD", func(r *row) { r.asked = leader }},
+		{"● HELD", func(r *row) { r.whyCase = leader }},
 		{"● HELD muted", func(r *row) { r.lock.Muted = true }},
-		{"● HELD suspect", func(r *row) { r.asked = suspect }},
+		{"● HELD suspect", func(r *row) { r.whyCase = suspect }},
 		{"○ FREE suspect", func(r *row) {
-			r.asked = suspect
+			r.whyCase = suspect
 			r.lock.State = inspect.Expired
 		}},
 	} {

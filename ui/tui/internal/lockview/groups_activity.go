@@ -30,8 +30,8 @@ type activity struct {
 	busy []lanes.Period
 }
 
-// noteBusy begins or ends such a time. The first is kept, since it says when the group was found.
-func (a *activity) noteBusy(busy bool, now time.Time) {
+// recordBusy begins or ends such a time. The first is kept, since it says when the group was found.
+func (a *activity) recordBusy(busy bool, now time.Time) {
 	const kept = 200
 	n := len(a.busy)
 	switch wasBusy := n > 0 && a.busy[n-1].To.IsZero(); {
@@ -63,7 +63,7 @@ func (a *activity) update(total int64, held, live int, now time.Time) {
 	}
 
 	hadUnpolledHold := a.live == 0 && total > a.total // which a trace has seen
-	a.noteBusy(live > 0 || hadUnpolledHold, now)
+	a.recordBusy(live > 0 || hadUnpolledHold, now)
 	a.holds[periods-1] += max(0, total-a.total)
 	a.peak[periods-1] = max(a.peak[periods-1], live)
 	a.total = total

@@ -83,7 +83,7 @@ func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupR
 }
 
 // isRecent keeps a group folded for some time after the reason has ended, so that its rows do not come and go.
-func (f *folder) isRecent(t time.Time) bool { return !t.IsZero() && f.at.Sub(t) <= quietFor }
+func (f *folder) isRecent(t time.Time) bool { return !t.IsZero() && f.at.Sub(t) <= keepsRowFor }
 
 // isFolded reports whether a lock may be counted in a row of its group.
 func (m *member) isFolded() bool { return m.group.folded || m.problem && m.group.foldsProblems }

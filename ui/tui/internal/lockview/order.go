@@ -149,8 +149,8 @@ func (v *View) SetRows(r Arranged) {
 	v.calm = r.calm
 	v.arrivals = r.arrivals
 	v.seats = r.seats
-	v.mostRows.note(len(rows), listShape{r.filter.Source, r.room, len(r.groups)}, r.Snap.At)
-	defer v.noteContent()
+	v.mostRows.update(len(rows), listShape{r.filter.Source, r.room, len(r.groups)}, r.Snap.At)
+	defer v.updateContent()
 	if v.measured == nil {
 		defer v.Measure()
 	}

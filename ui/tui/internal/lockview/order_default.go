@@ -37,7 +37,7 @@ func (s section) goesByArrival() bool { return ofSteadyRows <= s && s <= ofSpare
 // place is where a row stands in the default order. Rows of the same place have the order of their locks.
 type place struct {
 	section section
-	asked   *rankedCase // of a problem or a suspect
+	whyCase *rankedCase // of a problem or a suspect
 	seat    int         // see [seatNumbers]; 0 for a row without one
 	arrived time.Time   // see [group.arrived] and [folder.arrivals]
 	pattern string      // of a group
@@ -46,7 +46,7 @@ type place struct {
 func comparePlaces(a, b place) int {
 	return cmp.Or(
 		cmp.Compare(a.section, b.section),
-		compareCases(a.asked, b.asked),
+		compareCases(a.whyCase, b.whyCase),
 		cmp.Compare(a.seat, b.seat),
 		a.arrived.Compare(b.arrived),
 		compareNames(a.pattern, b.pattern),
@@ -57,13 +57,13 @@ func comparePlaces(a, b place) int {
 // [group.unfoldedRow] of its group.
 func (m *member) place(c *rankedCase, unfolded *GroupRow, folds bool) place {
 	switch {
-	case m.sure && m.problem && !m.over:
-		return place{section: ofProblems, asked: c}
+	case m.certain && m.problem && !m.over:
+		return place{section: ofProblems, whyCase: c}
 	case c.standsOutOf(unfolded):
-		return place{section: c.rank.section, asked: c}
+		return place{section: c.rank.section, whyCase: c}
 	case m.over && !folds:
 		return place{section: ofEndedLocks}
-	case !m.sure:
+	case !m.certain:
 		return place{section: ofPossibleLocks}
 	case unfolded != nil && folds: // such locks come and go, and would move all rows below them
 		return place{section: ofUnfoldedGroups}
@@ -83,11 +83,11 @@ func (c *rankedCase) standsOutOf(unfolded *GroupRow) bool {
 func (g *GroupRow) place() place {
 	switch {
 	case g.problem.Known:
-		return place{section: ofProblems, asked: g.firstCase}
+		return place{section: ofProblems, whyCase: g.firstCase}
 	case g.isQuiet:
 		return place{section: ofQuietGroups, pattern: g.Pattern}
 	case g.firstCase != nil:
-		return place{section: ofSuspects, asked: g.firstCase}
+		return place{section: ofSuspects, whyCase: g.firstCase}
 	case g.hasSpareRoom:
 		return place{section: ofGroupsWithSpareRows, arrived: g.arrived, pattern: g.Pattern}
 	}
@@ -104,9 +104,9 @@ type placed struct {
 // in their order without being compared.
 type namedRows struct{ held, free []int }
 
-// noteArrivals dates the new rows. A possible lock stands below all others, so it arrives only once it
+// recordArrivals dates the new rows. A possible lock stands below all others, so it arrives only once it
 // is known to be a lock.
-func (f *folder) noteArrivals(locks []*inspect.Lock, rows []int) {
+func (f *folder) recordArrivals(locks []*inspect.Lock, rows []int) {
 	before := f.arrivals
 	if len(rows) > mostAssessed || before == nil && !f.isScanned {
 		f.arrivals = nil
@@ -114,7 +114,7 @@ func (f *folder) noteArrivals(locks []*inspect.Lock, rows []int) {
 	}
 	f.arrivals = make(map[inspect.ID]time.Time, len(rows))
 	for _, row := range rows {
-		if row < 0 || !f.members.Values[row].sure {
+		if row < 0 || !f.members.Values[row].certain {
 			continue
 		}
 		arrived, hadRow := before[locks[row].ID]
@@ -129,7 +129,7 @@ func (f *folder) noteArrivals(locks []*inspect.Lock, rows []int) {
 // their place by that. The rows are valid until the next call.
 func (f *folder) inSections(o *Arrangement, l *listing) ([]int, map[inspect.ID]time.Time) {
 	if o.folds {
-		f.noteArrivals(o.Snap.Locks, l.rows)
+		f.recordArrivals(o.Snap.Locks, l.rows)
 	}
 
 	for s, named := range f.named {
@@ -161,7 +161,7 @@ func (f *folder) inSections(o *Arrangement, l *listing) ([]int, map[inspect.ID]t
 		}
 		named := &f.named[p.section]
 		switch {
-		case p.section < ofSteadyRows, p.section == ofSpareRows, p.asked != nil, !p.arrived.IsZero():
+		case p.section < ofSteadyRows, p.section == ofSpareRows, p.whyCase != nil, !p.arrived.IsZero():
 			others = append(others, placed{row, p})
 		case goesByArrival && o.folds && m.gone:
 			named.free = append(named.free, row)

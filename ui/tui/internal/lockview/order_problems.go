@@ -61,7 +61,7 @@ func (f *folder) assess(s *inspect.Snapshot, selected int) {
 		old := before[l.ID]
 		if c != nil {
 			c.rankListed(old, f.leads)
-			c.noteDemand(old, s.At)
+			c.updateWantedAt(old, s.At)
 		}
 		c = old.keepingPlace(c, l, s.At, selected >= 0)
 		if c != nil {
@@ -147,8 +147,8 @@ func hasOwnWatchdog(c *diagnosis.Case) bool {
 	return c.Lock.Library == dialect.Dlock && c.Holder.Renews()
 }
 
-// noteDemand sets when clients last wanted the lock. old is nil for a new case.
-func (c *rankedCase) noteDemand(old *rankedCase, now time.Time) {
+// updateWantedAt sets when clients last wanted the lock. old is nil for a new case.
+func (c *rankedCase) updateWantedAt(old *rankedCase, now time.Time) {
 	if c.Demand.Any() {
 		c.wantedAt = now
 	} else if old != nil {

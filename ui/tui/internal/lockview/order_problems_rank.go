@@ -112,7 +112,7 @@ func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Tim
 
 	stays := waitersReturn
 	if was == diagnosis.Problem { // its queue may take long to drain
-		stays = quietFor
+		stays = keepsRowFor
 	}
 	givesWay := was == diagnosis.Problem && !isChoosing
 	if now.Sub(old.rankedAt) >= stays || givesWay && is == diagnosis.Suspect {

@@ -31,7 +31,7 @@ func (v *View) summaryPanel(sc *screen.Context) infoPanel {
 	}
 	if isCalm(p.brief) {
 		p.brief = withoutRoutineFacts(sc, p.brief)
-		p.noteUnreadKeys(sc.Snap.Scan)
+		p.addUnreadKeys(sc.Snap.Scan)
 	}
 	p.addBusiest(sc, v.busiest(sc))
 	p.brief = afterTrace(sc, v.withSuspects(sc, p.brief))
@@ -58,8 +58,8 @@ func withoutRoutineFacts(sc *screen.Context, b words.Brief) words.Brief {
 	return b
 }
 
-// noteUnreadKeys says that a calm summary is not about all keys.
-func (p *infoPanel) noteUnreadKeys(scan inspect.Progress) {
+// addUnreadKeys says that a calm summary is not about all keys.
+func (p *infoPanel) addUnreadKeys(scan inspect.Progress) {
 	if words.AllKeys(scan) || scan.Outside+scan.MorePossible == 0 {
 		return
 	}

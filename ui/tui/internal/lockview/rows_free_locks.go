@@ -31,7 +31,7 @@ func (v *View) WithFreeLocks(s inspect.Snapshot) inspect.Snapshot {
 		// Only a scan finds the next hold of a lock with several keys.
 		mayBeHeld := len(dialect.Parts(l.ID.Key)) > 0 && !s.Scan.AsOf.IsZero()
 		end := lockdesc.LastHold(l).End
-		isRecent := s.At.Sub(end) < quietFor && !end.Before(v.WorkloadBegan)
+		isRecent := s.At.Sub(end) < keepsRowFor && !end.Before(v.WorkloadBegan)
 		if !mayBeHeld && l.ID.DB == s.Target.DB && isRecent {
 			free[l.ID] = l
 		}
@@ -119,8 +119,8 @@ func answerWithoutKey(n *inspect.NodeStatus, last inspect.Answer) inspect.Answer
 func (f *folder) freeRows(s *inspect.Snapshot) (kept []int) {
 	for i := range f.members.Values {
 		m := &f.members.Values[i]
-		mayKeepRow := m.over && m.sure && !m.group.folded
-		if !mayKeepRow || s.At.Sub(lockdesc.LastHold(s.Locks[i]).End) >= quietFor {
+		mayKeepRow := m.over && m.certain && !m.group.folded
+		if !mayKeepRow || s.At.Sub(lockdesc.LastHold(s.Locks[i]).End) >= keepsRowFor {
 			continue
 		}
 		if m.group.row == nil || recurs(s, s.Locks[i]) { // most keys of a large group never come back

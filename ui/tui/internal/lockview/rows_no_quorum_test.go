@@ -75,7 +75,7 @@ func TestAGroupsLaneHasNoHoldsWithoutAQuorum(t *testing.T) {
 	}}
 	sc := show(new(View), snap, 120, 36)
 	group := &GroupRow{Pattern: "lock:order:*"}
-	group.activity.noteBusy(true, began)
+	group.activity.recordBusy(true, began)
 	picture := lanes.Strips(lanes.OfNodes(&snap, sc.Now), []lanes.Chart{row{group: group}.chart(sc)}, lanes.Options{Width: 100, Span: 20 * time.Second})
 	lane := string(picture.Rows[0].Line.Text())
 	if !strings.Contains(lane, "no quorum") || strings.Contains(lane, "╍") {

@@ -18,7 +18,7 @@ type spareLocks map[*group][]int
 // offer takes a healthy lock of a folded or quiet group.
 func (s spareLocks) offer(i int, m *member) {
 	isHealthy := !m.isCase || m.isInQuietGroup() // whose keys are all long holds
-	if m.sure && isHealthy && len(s[m.group]) < mostAssessed {
+	if m.certain && isHealthy && len(s[m.group]) < mostAssessed {
 		s[m.group] = append(s[m.group], i)
 	}
 }
@@ -32,7 +32,7 @@ func (f *folder) spareRoom(o *Arrangement, rows []int) int {
 	}
 	free := o.room
 	for _, row := range rows {
-		if row < 0 || f.members.Values[row].sure {
+		if row < 0 || f.members.Values[row].certain {
 			free--
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // missing vote ends with each short hold, so more rows for it could not be read.
 func (f *folder) mayGetStuckRow(o *Arrangement, i int) bool {
 	m := &f.members.Values[i]
-	if o.folding != FoldUnreadable || !m.group.folded || m.over || !m.sure {
+	if o.folding != FoldUnreadable || !m.group.folded || m.over || !m.certain {
 		return false
 	}
 	l := o.Snap.Locks[i]

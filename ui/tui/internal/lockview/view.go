@@ -151,11 +151,11 @@ func (v *View) ClearChoice() {
 }
 
 // Measure fits the columns to the rows on the screen. It follows a key press or a resize, and the
-// first rows; otherwise columns hold still, except for what [View.noteNames] does.
+// first rows; otherwise columns hold still, except for what [View.remeasureNames] does.
 func (v *View) Measure() {
 	v.measured = v.rowsBetween(v.Window())
 	v.measuredAt = v.at
-	v.noteContent()
+	v.updateContent()
 }
 
 // rowIndent is the cells of a row for the cursor and the mark.
@@ -423,7 +423,7 @@ func (v *View) rowAt(i int) row {
 		return row{group: g}
 	}
 	l := v.LockAt(i)
-	return row{lock: l, asked: v.cases[l.ID]}
+	return row{lock: l, whyCase: v.cases[l.ID]}
 }
 
 func (v *View) rowsBetween(from, to int) (rows []row) {

@@ -202,7 +202,7 @@ func (v *View) tips(sc *screen.Context) []text.Safe {
 	return append(out, "recent changes: press r to refresh")
 }
 
-// unreached is for nodes that cannot be asked: at which stage it fails on each,
+// unreached is for nodes that cannot be whyCase: at which stage it fails on each,
 // and when it is tried again.
 func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 	t := sc.Target()
