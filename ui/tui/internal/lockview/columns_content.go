@@ -28,13 +28,13 @@ const (
 // How long a sparse column and a name keep their room after the rows that needed it have left the screen.
 const columnLasts, nameLasts = 15 * time.Second, 2 * time.Minute
 
-// content says what the optional columns have to show. What was seen once stays set:
-// a column that came and went with its content would move all others.
+// content records what the optional columns have had to show. A flag stays set once it was seen, because a column that
+// came and went with its content would move all others.
 type content struct {
 	use                      [numColumns]usage
 	waitTimes, tracedWaiters bool
-	// namedHolders says that many holders have names, and holderMatters that a problem, a suspect or a
-	// trace has named one.
+	// namedHolders says that many holders have names. holderMatters says that a holder was traced, or that a problem or
+	// a suspect has a named one.
 	namedHolders, holderMatters bool
 	// address is the width of the longest name of a traced client.
 	address int
@@ -94,7 +94,7 @@ func (r row) content() (c content) {
 	return c
 }
 
-// updateContent adds what the rows on the screen have.
+// updateContent records in v.seen what the visible rows have to show.
 func (v *View) updateContent() {
 	rows := v.rowsBetween(v.Window())
 	v.seen.namedHolders = v.seen.namedHolders || holdersAreNamed(v.nearRows())
@@ -109,7 +109,7 @@ func (v *View) updateContent() {
 
 func (v *View) updateUsage(column draw.ColumnID, rows []row) {
 	n := 0
-	free := 0 // such rows do not count, or the column would depend on how many locks are between two holds
+	free := 0 // free locks do not count, or the column would depend on how many are between two holds
 	for _, r := range rows {
 		if r.fills(column) {
 			n++
@@ -123,7 +123,7 @@ func (v *View) updateUsage(column draw.ColumnID, rows []row) {
 	use := &v.seen.use[column]
 	isFilled := 2*n >= len(rows)-free
 	hasLostRoom := *use == inFewRows && !v.filledAt[column].IsZero()
-	if hasLostRoom { // with one threshold it would come and go while about half of the rows have a value
+	if hasLostRoom { // a higher threshold keeps a half-filled column from coming and going
 		isFilled = 4*n >= 3*(len(rows)-free)
 	}
 	switch {
@@ -136,8 +136,8 @@ func (v *View) updateUsage(column draw.ColumnID, rows []row) {
 	}
 }
 
-// remeasureNames makes room for a name that is longer than the measured ones, and gives it up when no row
-// has needed it for a while.
+// remeasureNames makes room for a name that is longer than the measured ones. It gives that room up when no row has
+// needed it for [nameLasts].
 func (v *View) remeasureNames(rows []row) {
 	if len(rows) == 0 {
 		return
@@ -165,20 +165,21 @@ func (r row) holderName() text.Safe {
 		return ""
 	}
 	name := holderName(r.lock)
-	// The label of a free lock has the room of its TTL. Otherwise columns would come and go with the releases.
+	// A free lock's cell also covers the empty TTL, so its "last: " needs no room of its own. Otherwise columns would
+	// come and go with each release.
 	if hasEnded(r.lock) && strings.HasPrefix(string(name), lockdesc.LastLabel) {
 		return name[len(lockdesc.LastLabel):]
 	}
 	return name
 }
 
-// NoteHandovers passes the locks on the screen to h.
+// NoteHandovers passes the visible locks to h, which counts how often they change hands.
 func (v *View) NoteHandovers(h *screen.Handovers, at time.Time) { h.Note(v.visibleLocks(), at) }
 
 func (v *View) content() content {
 	c := v.seen
 	c.queuesFirst = v.QueuesFirst
-	c.namedHolders = c.namedHolders || len(v.measured) == 0 // an empty table has the column
+	c.namedHolders = c.namedHolders || len(v.measured) == 0 // an empty table leaves HOLDER room for names
 	for _, r := range v.measured {
 		if r.lock != nil && lockdesc.HoldersOf(r.lock).Len() == 1 {
 			c.soleHolder = max(c.soleHolder, text.Width(r.holderName()))
@@ -187,7 +188,7 @@ func (v *View) content() content {
 	return c
 }
 
-// holdersAreNamed reports whether that is so for a third of the locks.
+// holdersAreNamed reports whether at least a third of the locks have named holders.
 func holdersAreNamed(rows []row) bool {
 	locks := 0
 	named := 0

@@ -10,7 +10,8 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// Widths in the column after TTL: the mark with a blank, the longest note, and the mark with a short or a full bar.
+// Widths of the column after TTL: the renewal mark with a blank, the column without a bar, and the column with a short
+// or a full bar.
 const (
 	ttlMark      = 2
 	bareTTLNote  = 4
@@ -18,17 +19,18 @@ const (
 	fullTTLNote  = ttlMark + 8
 )
 
-// nameWidths are cells for LOCK and HOLDER.
+// nameWidths are widths for the two columns of names, LOCK and HOLDER.
 type nameWidths struct{ lock, holder int }
 
-// The room that the name of a holder gets before a long key is whole, and the most that it asks for.
+// When room is short, HOLDER gets up to usualHolder cells before LOCK gets the rest. HOLDER never asks for more than
+// longestHolder.
 const usualHolder, longestHolder = 20, 32
 
 // longKey is the width up to which a key is whole before any optional column gets room.
 // emptyLock is the width of LOCK in a table without rows.
 const longKey, emptyLock = 40, 20
 
-// What LOCK and HOLDER keep, if their texts are that long, before something else gets room.
+// The room that LOCK and HOLDER must keep when another column is offered room. Shorter names keep only what they need.
 var (
 	namesBeforeAll     = nameWidths{8, 9} // a shortened token stays whole
 	cutNames           = nameWidths{14, 12}
@@ -37,7 +39,7 @@ var (
 	wholeNames         = nameWidths{math.MaxInt, math.MaxInt}
 )
 
-// nameNeeds is what the names of some rows need.
+// nameNeeds has the widths that the names of some rows need.
 type nameNeeds struct {
 	// usual leaves out a few very long keys, which must neither squeeze the holders nor take a column away.
 	usual nameWidths
@@ -67,15 +69,15 @@ type fitter[R any] struct {
 	*draw.Table[R]
 	want         nameWidths
 	lock, holder *draw.Column[R]
-	// wholeHolder is the width at which HOLDER cuts no name. It may be more than it asks for.
+	// wholeHolder is the width at which HOLDER cuts no name. Unlike want.holder, it may exceed [longestHolder].
 	wholeHolder int
-	// prefixWidth is that of the optional part of the keys.
+	// prefixWidth is the width of the prefix that the keys may be shown without; see [optionalPrefix].
 	prefixWidth int
-	// hasSparse says that a column with few values is shown, so that no later one may cut a name.
+	// hasSparse says that a mostly empty column is shown. No later offer may then cut a name.
 	hasSparse bool
 }
 
-// optionalColumns are shown only if they are offered, or if the table is sorted by them.
+// optionalColumns are hidden unless [fitLocks] offers them room, or the table is sorted by them.
 var optionalColumns = []draw.ColumnID{nodeColumn, ageColumn, waitersColumn, refusedColumn}
 
 func (f *fitter[R]) hideOptional(sorted draw.ColumnID) {
@@ -84,7 +86,7 @@ func (f *fitter[R]) hideOptional(sorted draw.ColumnID) {
 	}
 }
 
-// fits reports whether so many more cells leave the names what they keep.
+// fits reports whether the table can grow by so many cells, and still leave LOCK and HOLDER the widths in keep.
 func (f *fitter[R]) fits(cells int, keep nameWidths) bool {
 	if f.hasSparse {
 		keep = wholeNames
@@ -92,7 +94,7 @@ func (f *fitter[R]) fits(cells int, keep nameWidths) bool {
 	return f.Spare()-cells >= min(f.want.lock, keep.lock)+min(f.want.holder, keep.holder)
 }
 
-// displacesPrefix reports whether so many more cells leave a narrow table no room for whole keys.
+// displacesPrefix reports whether growing by so many cells would cost a narrow table the prefix of its keys.
 func (f *fitter[R]) displacesPrefix(cells int, keep nameWidths) bool {
 	return f.Width < wideTable && !f.fits(cells+f.prefixWidth, keep)
 }
@@ -105,7 +107,8 @@ func (f *fitter[R]) offer(id draw.ColumnID, hasContent bool, keep nameWidths) {
 	}
 }
 
-// offerSparse offers a column that may be empty in most rows. It then gets only the room that whole names leave.
+// offerSparse offers a column that may be empty in most rows. While it is, it gets only the room that whole names
+// leave.
 func (f *fitter[R]) offerSparse(id draw.ColumnID, use usage, keep nameWidths) {
 	if use < inMostRows {
 		keep = wholeNames
@@ -139,7 +142,7 @@ func (f *fitter[R]) nameNodes(votes screen.VoteColumn, keep nameWidths) {
 	}
 }
 
-// leastHolder is what HOLDER keeps before a key is whole. address is [content.address].
+// leastHolder is the width to which HOLDER may shrink so that a key stays whole. address is [content.address].
 func leastHolder(address int) int {
 	if address > 0 {
 		return max(namesBeforeAll.holder, address)
@@ -169,8 +172,8 @@ func (f *fitter[R]) shareNames(address int) {
 	f.holder.Width = room - f.lock.Width
 }
 
-// shareWithBar shares out the room, and shortens or drops the TTL's bar if that keeps a name whole. The prefix of the
-// keys is optional, so the bar stays if the prefix does not fit without it either.
+// shareWithBar calls shareNames, and shortens or drops the TTL's bar if that keeps a name whole. It gives up the bar
+// for the keys' prefix only if the prefix then fits.
 func (f *fitter[R]) shareWithBar(whole nameWidths, address int) {
 	note := f.Column(ttlNoteColumn)
 	if note == nil {
@@ -197,8 +200,12 @@ func (f *fitter[R]) widenLock(width int) {
 	f.holder.Width -= more
 }
 
-// fitLocks lays the table of locks out. No width depends on the present rows, so that columns hold still.
-// The optional columns get room in the order in which they are offered.
+// fitLocks decides which columns are shown, and how wide they are. It uses remembered widths and content instead of the
+// present rows, so that columns hold still.
+//
+// Columns and their wider forms get room in the order in which they are offered. WAITERS is offered several times
+// because its priority depends on its content: the more it has to show, the earlier it comes. Some offers depend on
+// whether an earlier one succeeded, so they are steps and not a list of data.
 func fitLocks[R any](
 	sc *screen.Context, t *draw.Table[R], w int, needs nameNeeds, prefixWidth int,
 	seen content, by Order, votes screen.VoteColumn,
@@ -216,14 +223,14 @@ func fitLocks[R any](
 	f.holder = f.Column(holderColumn)
 	sorted := f.Column(orderColumns[by])
 	if sorted.Width > 0 {
-		sorted.Width = max(sorted.Width, text.Width(sorted.Title)+1) // for the sign of the order
+		sorted.Width = max(sorted.Width, text.Width(sorted.Title)+1) // for the arrow of the sort order
 	}
 	f.hideOptional(sorted.ID)
 	if !seen.namedHolders && !seen.holderMatters {
 		f.want.holder = namesBeforeAll.holder
 	}
-	f.want.holder = max(f.want.holder, seen.address+len("?")) // which marks a likely holder
-	if w >= wholeKeys && seen.address > 0 {                   // an outage puts the label before it
+	f.want.holder = max(f.want.holder, seen.address+len("?")) // the mark of an unconfirmed holder
+	if w >= wholeKeys && seen.address > 0 {                   // in an outage, "last: " precedes the address
 		f.want.holder = max(f.want.holder, len(lockdesc.LastLabel)+seen.address)
 	}
 
@@ -238,12 +245,12 @@ func fitLocks[R any](
 	} else {
 		f.offer(ageColumn, true, namesBeforeAll)
 	}
-	// The next columns give way only if the keys are whole without them.
+	// If the keys would be cut even without the next columns, those columns may cut them further.
 	keep := keyAndAddress
 	if !f.fits(0, keep) {
 		keep = cutNames
 	}
-	// A table that has the room always has WAITERS, or the column would come and go with them.
+	// A table that has the room always shows WAITERS, or the column would come and go with the waiters.
 	hasRoom := w >= wholeKeys || w >= wideTable && f.Column(votesColumn) == nil
 	f.offer(waitersColumn, hasRoom || seen.use[waitersColumn] == inMostRows, keep)
 	f.offer(nodeColumn, true, keep)
@@ -252,7 +259,8 @@ func fitLocks[R any](
 	}
 	f.widen(ttlNoteColumn, shortTTLNote, keep)
 
-	// The names of the waiters that a trace has found do not displace those of the nodes.
+	// During a trace, the node names get room before a mostly empty WAITERS, so that traced waiters do not displace
+	// them.
 	isTraced := seen.use[refusedColumn] > unused || seen.address > 0
 	if isTraced {
 		f.nameNodes(votes, nameWidths{longKey, leastHolder(seen.address)})
@@ -263,7 +271,7 @@ func fitLocks[R any](
 	if seen.tracedWaiters && f.fits(twoNamesWidth(seen)-f.Column(waitersColumn).Width+beyondUsual, wholeNames) {
 		f.widen(waitersColumn, twoNamesWidth(seen), wholeNames)
 	}
-	// The count of attempts must not take the room that the waiters were denied.
+	// REFUSED must not take the room that WAITERS was denied.
 	hidesWaiters := seen.use[waitersColumn] > unused && f.Column(waitersColumn).Hide
 	if !hidesWaiters {
 		f.offerSparse(refusedColumn, seen.use[refusedColumn], namesBeforeDetails)
@@ -274,7 +282,7 @@ func fitLocks[R any](
 
 	if w >= wideTable { // a list of holders can end with a count, so it does not displace the bars
 		whole.holder = min(whole.holder, seen.soleHolder)
-	} else { // a long key needs their room more
+	} else { // in a narrow table, a long key matters more than the bars
 		whole.lock = needs.longestKey
 	}
 	f.shareWithBar(whole, seen.address)

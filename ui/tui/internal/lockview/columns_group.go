@@ -11,13 +11,13 @@ import (
 
 // The cells of a group's row.
 
-// perMinute rounds down, so that a lower bound stays one.
+// perMinute converts a rate. It rounds down, since the rate is shown as a lower bound.
 func perMinute(perSecond float64) int { return int(perSecond * 60) }
 
 // hasOnlyPossibleLocks reports whether all keys of the row may be data.
 func (g *GroupRow) hasOnlyPossibleLocks() bool { return g.held == 0 && g.possible > 0 }
 
-// stateNote follows the badge.
+// stateNote returns the note after the badge, or "".
 func (g *GroupRow) stateNote() text.Safe {
 	return fn.OnlyIf(g.muted > 0, "muted")
 }
@@ -51,15 +51,16 @@ func groupSize(sc *screen.Context, g *GroupRow, w int) (draw.Style, text.Safe) {
 	return st, screen.FirstWithin(w, size+g.afterSize(sc), size)
 }
 
-// afterSize is the one further fact that a group's row has. Polling misses short holds, so the rate is a lower bound.
+// afterSize returns the one fact that follows the number of locks, or "". Polling misses short holds, so a rate is a
+// lower bound.
 func (g *GroupRow) afterSize(sc *screen.Context) text.Safe {
 	rate := perMinute(g.activity.acquisitions())
 	switch {
 	case g.suspects > 0:
 		return " + " + text.Count(g.suspects) + " " + suspectNote
-	case g.isQuiet && g.possible > 0: // they may be nearly all of its keys
+	case g.isQuiet && g.possible > 0: // possible locks may be nearly all of its keys
 		return " + " + text.Count(g.possible) + " possible"
-	case g.isQuiet && g.longHeld > 0: // the header counts them
+	case g.isQuiet && g.longHeld > 0: // the screen's header counts long holds too
 		return ", " + text.Count(g.longHeld) + " " + words.StatusWord(inspect.Status{Name: inspect.StatusLongHeld})
 	case rate > 0:
 		return ", " + sc.Glyph.AtLeast + text.Count(rate) + "/min"

@@ -31,7 +31,7 @@ func drawHolder(sc *screen.Context, ln *draw.Line, r row, w int) {
 	}
 }
 
-// hasEnded reports whether a lock is free since a known time.
+// hasEnded reports whether a lock is free, and the time at which its hold ended is known.
 func hasEnded(l *inspect.Lock) bool { return l.State == inspect.Expired && !l.GoneAt.IsZero() }
 
 // lastHoldText is "last: web-1, 4s ago", or "ended 4s ago" if no holder was seen.
@@ -48,7 +48,7 @@ func lastHoldText(sc *screen.Context, l *inspect.Lock, w int) text.Safe {
 	return sc.Truncate(name, room) + ", " + ago
 }
 
-// holderCell dims a token, which tells a reader nothing.
+// holderCell returns a lock's holders in w cells. A bare token is dimmed, since it tells a reader nothing.
 func holderCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.Safe) {
 	l = lockdesc.WithLastHolder(l)
 	holders := lockdesc.HoldersOf(l)
@@ -75,7 +75,8 @@ func holderCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.Sa
 	return holderStyle(sc, l, st), fitOwners(sc.Styles, l, w)
 }
 
-// holderName is what HOLDER needs room for. It is "" for a token, and has no word that a narrow cell can do without.
+// holderName returns the text by which HOLDER is measured. It is "" for a bare token, and lacks the words that a narrow
+// cell can drop.
 func holderName(l *inspect.Lock) text.Safe {
 	holders := lockdesc.HoldersOf(l)
 	c := holders.First()
@@ -108,8 +109,8 @@ func hasLastHolder(l *inspect.Lock) bool {
 	return l.State == inspect.Expired && len(l.Owners) > 0 && l.Companion == nil
 }
 
-// tracedEarlier is the address that an unnamed holder had on this screen before its hold ended or the quorum was
-// lost, or "". The snapshot no longer has it.
+// tracedEarlier returns the traced address of an unnamed holder whose hold has ended or has lost its quorum, or "". The
+// snapshot's holders no longer have that address, so it comes from the lock's last hold or from earlier screens.
 func tracedEarlier(sc *screen.Context, l *inspect.Lock, holders lockdesc.Holders) text.Safe {
 	c := holders.First()
 	if holders.Len() == 0 && l.State == inspect.Expired && !l.Habits.Enqueued { // no poll has found it held
@@ -125,7 +126,8 @@ func tracedEarlier(sc *screen.Context, l *inspect.Lock, holders lockdesc.Holders
 	return name
 }
 
-// holderStyle is the colour of a lock's only holder, or else that of its token.
+// holderStyle returns the colour of a lock's only holder, or of its token if the holder is unknown. It returns
+// otherwise for a lock without exactly one holder.
 func holderStyle(sc *screen.Context, l *inspect.Lock, otherwise draw.Style) draw.Style {
 	if l.State != inspect.Held || !l.Sure() || len(l.Holders()) != 1 {
 		return otherwise
@@ -137,8 +139,8 @@ func holderStyle(sc *screen.Context, l *inspect.Lock, otherwise draw.Style) draw
 	return sc.HolderStyle(c.Series(), otherwise)
 }
 
-// fitOwners fits a lock's claimants into w cells. If not all fit, it shows as many names as stay
-// recognisable, and their number.
+// fitOwners fits the clients that hold or claim a lock into w cells. If not all fit, it shows as many names as stay
+// recognisable, and counts the rest.
 func fitOwners(k *screen.Styles, l *inspect.Lock, w int) text.Safe {
 	holders := lockdesc.HoldersOf(l)
 	if holders.Any(func(c lockdesc.Client) bool { return c.Role != lockdesc.Holder }) {
@@ -181,7 +183,7 @@ func fitOwners(k *screen.Styles, l *inspect.Lock, w int) text.Safe {
 		case n == 1:
 			return k.Truncate(whole, room) + rest
 		case l.Disputed() && room-3*(n-1) >= least*n:
-			// Of those who claim it each one matters.
+			// When clients dispute the lock each one matters, so names are cut instead of dropped.
 			cut := shareOut(k, parts[:n], room-3*(n-1))
 			if areDistinct(k, cut, parts) {
 				return words.Join(" + ", cut...) + rest
@@ -191,7 +193,8 @@ func fitOwners(k *screen.Styles, l *inspect.Lock, w int) text.Safe {
 	return all
 }
 
-// areDistinct reports whether no shortened name could stand for another of the names. cut begins as names does.
+// areDistinct reports whether no shortened name could be mistaken for another of the names. cut[i] is the shortened
+// form of names[i].
 func areDistinct(k *screen.Styles, cut, names []text.Safe) bool {
 	for i, short := range cut {
 		fitsOther := func(name text.Safe) bool { return name != names[i] && k.Truncate(name, text.Width(short)) == short }

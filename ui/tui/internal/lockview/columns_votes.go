@@ -17,7 +17,8 @@ func voteColumn(sc *screen.Context, named bool) screen.VoteColumn {
 	return screen.VoteColumn{Nodes: fn.Map(sc.Target().Nodes, name), Need: sc.Target().Quorum, Named: named}
 }
 
-// voteStyles gives enough votes the colour of their named holder, and too few that of the alarm.
+// voteStyles colours a lock's votes. Sufficient votes get the colour of their named holder, and too few get that of the
+// alarm.
 func voteStyles(sc *screen.Context, l *inspect.Lock) screen.VoteStyles {
 	verdict := l.CopyVerdict()
 	if verdict != inspect.CopiesSufficient {
@@ -48,7 +49,8 @@ func drawVotes(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
 	}
 }
 
-// voteCount stands below the title's quorum, which is need. It is "" unless a hold lacks votes.
+// voteCount returns a text such as "has 2", which is drawn below the title's "NEED 3". need is the quorum in that
+// title. The text is "" unless a hold lacks votes.
 func voteCount(l *inspect.Lock, need int) text.Safe {
 	votes := lockdesc.VotesOf(l)
 	hasNoKnownHold := votes.Agree == 0 || lacksQuorum(l) && l.HeldSince.IsZero()
@@ -61,7 +63,7 @@ func voteCount(l *inspect.Lock, need int) text.Safe {
 	return "has " + words.Number(votes.Agree)
 }
 
-// answerOf is a node's answer as a vote. What a replica stores is its primary's, and no vote.
+// answerOf returns a node's reply as it counts in the vote. A replica only copies its primary, so its key is no vote.
 func answerOf(sc *screen.Context, l *inspect.Lock, node int) inspect.Answer {
 	t := sc.Target()
 	a := l.Copies[node].Answer
@@ -90,7 +92,7 @@ func voteOf(sc *screen.Context, l *inspect.Lock, node int, held draw.Style) (dra
 			st = sc.Plain
 		}
 	case inspect.AnswerUnreachable:
-		st = sc.Plain // the header has the colour, once
+		st = sc.Plain // only the header highlights an unreachable node
 	}
 	return st, glyph
 }

@@ -52,7 +52,7 @@ func tracedWaiters(sc *screen.Context, l *inspect.Lock) (all []tracedWaiter) {
 	return all
 }
 
-// times follows the name of a client with several waiters.
+// times returns the " ×3" after the name of a client with several waiters, or "".
 func (w tracedWaiter) times(sc *screen.Context) text.Safe {
 	sign := text.Safe(" ×")
 	if sc.ASCII {
@@ -110,9 +110,9 @@ func drawQueue(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) bool {
 	return true
 }
 
-// drawWaiterNames draws as many traced waiters as fit, and counts the rest. Unless whole is set, it has
-// their short labels, as the lanes do. It reports false if it has drawn nothing, as where a few labels
-// would only stand for a long queue.
+// drawWaiterNames draws as many traced waiters as fit, and counts the rest. Unless whole is set, it uses their short
+// labels, as the lanes do. It reports false and draws nothing if no name fits, or if labels would cover less than half
+// of the waiters.
 func drawWaiterNames(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int, whole bool) bool {
 	waiters := tracedWaiters(sc, l)
 	separator := text.Safe(" ")
@@ -165,7 +165,7 @@ func waitersCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.S
 	return sc.Dim, cell
 }
 
-// groupWaitersCell is a lower bound, since the waiters of some locks may not be visible.
+// groupWaitersCell shows a lower bound, since the waiters of some locks may not be visible.
 func groupWaitersCell(sc *screen.Context, d demand) (draw.Style, text.Safe) {
 	if d.waiters > 0 {
 		return sc.Strong, sc.Glyph.AtLeast + text.Count(d.waiters)

@@ -8,7 +8,7 @@ import (
 	"dlock/ui/internal/lanes"
 )
 
-// The activity of a group is counted in so many periods.
+// A group's activity is counted in 8 periods of 5 seconds.
 const periods, period = 8, 5 * time.Second
 
 // activity counts a group's locks and ended holds in the latest periods, the newest last.
@@ -23,14 +23,16 @@ type activity struct {
 	// periodBegan is the start of the newest period. It keeps the monotonic reading, which [time.Time.Truncate] would
 	// drop, so that setting the wall clock back does not move the periods.
 	periodBegan time.Time
-	// scanning is when the first scan was last running, which finds locks that are not new.
+	// scanning is when the first scan was last seen running. The locks that it finds are not new, so they are no
+	// growth.
 	scanning time.Time
-	// busy has the latest times in which the group had a lock. It is replaced and never changed, since
-	// rows have copies.
+	// busy has the latest intervals in which the group had a lock. Rows share the slice, so it is replaced and never
+	// changed.
 	busy []lanes.Period
 }
 
-// recordBusy begins or ends such a time. The first is kept, since it says when the group was found.
+// recordBusy begins or ends an interval in a.busy. The first interval is never dropped, since it says when the group
+// was found.
 func (a *activity) recordBusy(busy bool, now time.Time) {
 	const kept = 200
 	n := len(a.busy)
@@ -62,7 +64,7 @@ func (a *activity) update(total int64, held, live int, now time.Time) {
 		a.peak[i] = a.live
 	}
 
-	hadUnpolledHold := a.live == 0 && total > a.total // which a trace has seen
+	hadUnpolledHold := a.live == 0 && total > a.total // a hold between two polls, which a trace has seen
 	a.recordBusy(live > 0 || hadUnpolledHold, now)
 	a.holds[periods-1] += max(0, total-a.total)
 	a.peak[periods-1] = max(a.peak[periods-1], live)
@@ -72,8 +74,8 @@ func (a *activity) update(total int64, held, live int, now time.Time) {
 	a.now = now
 }
 
-// growth is by how many locks per second the group grows: its count rose in most periods, and fell in none.
-// It is 0 for a busy group, whose count goes up and down, and for a scan that finds many old locks at once.
+// growth returns how many locks the group gains per second, if its count rose in most periods and fell in none. It is
+// therefore 0 for a busy group, whose count goes up and down, and when a scan finds many old locks at once.
 func (a *activity) growth() float64 {
 	const leastSteps = 3
 	steps := min(periods-1, int(a.periodBegan.Sub(timeorder.Later(a.began, a.scanning))/period))
@@ -105,7 +107,7 @@ func (a *activity) acquisitions() float64 {
 	return float64(max(0, a.replaced()-1))/span.Seconds() + a.growth()
 }
 
-// replacesLocksWithin reports whether, at the latest rate, new holds take the place of all healthy locks in that time.
+// replacesLocksWithin reports whether, at the latest rate, new holds replace all healthy locks of the group within d.
 func (a *activity) replacesLocksWithin(d time.Duration) bool {
 	perSecond := float64(a.replaced()) / max(period, a.span()).Seconds()
 	return perSecond > 0 && perSecond*d.Seconds() >= float64(a.latest)
@@ -116,8 +118,8 @@ func (a *activity) span() time.Duration {
 	return min(a.now.Sub(a.began), (periods-1)*period+a.now.Sub(a.periodBegan))
 }
 
-// replaced counts the ended holds whose place another has taken. Only those prove an acquisition, since a hold
-// may have begun before the periods.
+// replaced counts the ended holds that a new hold has replaced. An end alone proves no recent acquisition, since the
+// hold may have begun before the periods.
 func (a *activity) replaced() int64 {
 	var ended int64
 	for _, n := range a.holds {

@@ -9,16 +9,17 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// Nodes that return empty leave all older holds degraded, whatever their group. Many of those are one problem with one
-// cure, so they share a row. A lock whose hold is a problem or a suspect keeps its own.
+// When a node restarts without its data, all older holds are degraded, whatever their group. They have one cause and
+// one remedy, so they share a row if there are many. A lock whose hold is itself a problem or a suspect keeps its own
+// row.
 
-// anyGroup is the pattern of that row if its locks are of several groups.
+// anyGroup is the pattern of the shared row if its locks belong to several groups.
 const anyGroup = "*"
 
 func (m *member) mayShareDegradedRow() bool { return m.isOnlyDegraded && !m.isSuspect }
 
-// degradedRow returns that row, still empty, or nil if the locks are few. It ends at a lower count than it begins, so
-// that it does not come and go.
+// degradedRow returns the shared row with no locks counted yet, or nil if few locks are degraded. The row disappears at
+// a lower count than it appears, so that it does not come and go.
 func (f *folder) degradedRow(o *Arrangement) *GroupRow {
 	row := &GroupRow{problem: inspect.Known(inspect.CopiesDegraded.Status()), hasAllDegraded: true}
 	count := 0
@@ -50,7 +51,8 @@ func withDegradedRow(leaks []*GroupRow, degraded *GroupRow) []*GroupRow {
 	return append(slices.Clip(leaks), degraded)
 }
 
-// sharedRowOf returns the row of a lock's leak, else that of the degraded locks if it is one of them, else nil.
+// sharedRowOf returns the row that counts a lock: that of its leak, or else that of the degraded locks. It is nil if
+// neither applies.
 func sharedRowOf(l *inspect.Lock, m *member, leaks []*GroupRow, degraded *GroupRow) *GroupRow {
 	leak := leakRowOf(leaks, l, m)
 	if leak == nil && m.mayShareDegradedRow() {
@@ -59,7 +61,8 @@ func sharedRowOf(l *inspect.Lock, m *member, leaks []*GroupRow, degraded *GroupR
 	return leak
 }
 
-// IsOfOneGroup is false if the row stands for locks of several groups, so that its pattern must not select any keys.
+// IsOfOneGroup is false if the row stands for locks of several groups. Its pattern must then not be used to select
+// keys.
 func (g *GroupRow) IsOfOneGroup() bool { return !g.hasAllDegraded || g.Pattern != anyGroup }
 
 func degradedPanel(sc *screen.Context, g *GroupRow) infoPanel {

@@ -17,7 +17,7 @@ func degraded(l *inspect.Lock) *inspect.Lock {
 	return l
 }
 
-// degradedLeaders are each of another group.
+// degradedLeaders returns n degraded locks, each of a different group.
 func degradedLeaders(n int) (locks []*inspect.Lock) {
 	for _, name := range strings.Fields("mail outbox ledger search audit export billing cache index stock")[:n] {
 		locks = append(locks, degraded(heldLock(fmt.Sprint(name, ":", name, "-leader"))))

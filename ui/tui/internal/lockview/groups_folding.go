@@ -13,8 +13,8 @@ import (
 type Folding uint8
 
 const (
-	// FoldUnreadable folds holds that are too short to read, and the surplus of many rows with the same problem.
-	// Other locks keep their rows however many there are, since a group's row has no holder, TTL or votes.
+	// FoldUnreadable is the default. It folds groups whose holds are too short to read, and the surplus of many rows
+	// with the same problem. Other locks keep their rows, since a group's row has no holder, TTL or votes.
 	FoldUnreadable Folding = iota
 	FoldAll
 	FoldNone
@@ -37,8 +37,9 @@ func (g *group) hasShortHolds(hasQuorum bool) bool {
 	if stats == nil || stats.Holds() < fewKeys {
 		return false
 	}
-	// The statistics have only the holds that have ended, and no time for those that began before dlock did.
-	// They must not hide the locks that stay, as after a few were released by hand. Without a quorum, none is replaced.
+	// The statistics cover only holds that have ended, so a few manual releases could make a group of long holds look
+	// short. Its locks must therefore also be replaced quickly. That test is skipped without a quorum, when no lock can
+	// be acquired.
 	if hasQuorum && !g.activity.replacesLocksWithin(2*shortHold) {
 		return false
 	}
@@ -71,7 +72,7 @@ func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupR
 
 		g.decideQuiet(f.isRecent(g.shortAt))
 		wantsOneRow := o.folding == FoldAll || f.isRecent(g.shortAt)
-		g.folded = wantsOneRow && !g.isQuiet // the last row must not hide a lock that is in use
+		g.folded = wantsOneRow && !g.isQuiet // a quiet group's row comes last, and must not hide a lock in use
 		g.foldsProblems = wantsOneRow || f.isRecent(g.crowdedAt)
 		if g.folded || g.isQuiet {
 			rows = append(rows, g.row)
@@ -82,13 +83,15 @@ func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupR
 	return rows
 }
 
-// isRecent keeps a group folded for some time after the reason has ended, so that its rows do not come and go.
+// isRecent reports whether t is within [keepsRowFor]. Decisions outlast their reason by that long, so that rows do not
+// come and go.
 func (f *folder) isRecent(t time.Time) bool { return !t.IsZero() && f.at.Sub(t) <= keepsRowFor }
 
 // isFolded reports whether a lock may be counted in a row of its group.
 func (m *member) isFolded() bool { return m.group.folded || m.problem && m.group.foldsProblems }
 
-// unfoldedRow is the row that the group would have if it were folded. It is nil if it is, or cannot be.
+// unfoldedRow returns the row that the group would have if it were folded. It is nil if the group already has a row, or
+// is too small to be folded.
 func (g *group) unfoldedRow() *GroupRow {
 	if g.folded || g.isQuiet {
 		return nil
@@ -96,7 +99,7 @@ func (g *group) unfoldedRow() *GroupRow {
 	return g.row
 }
 
-// unfoldedRows has [group.unfoldedRow] by pattern.
+// unfoldedRows returns each group's [group.unfoldedRow], by pattern.
 func unfoldedRows(foldable []*group) map[string]*GroupRow {
 	rows := make(map[string]*GroupRow)
 	for _, g := range foldable {

@@ -8,8 +8,8 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// A large leak is one problem, and has one row. The few locks of one dead worker keep their own rows, or healthy locks
-// would take their lines.
+// A large leak is one problem, and has one row. The few locks of one dead worker keep their own rows, since folding
+// them would only give their lines to healthy locks.
 
 // largeLeaks returns an empty row for each group's leak that has lately had more than a handful of locks.
 func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
@@ -62,7 +62,7 @@ func isInLeak(l *inspect.Lock, m *member) bool {
 	return m.isSuspect && !m.over && !l.Demand().Certain()
 }
 
-// leakRowOf returns the one of these rows that stands for a lock, or nil.
+// leakRowOf returns the row among leaks that stands for a lock, or nil.
 func leakRowOf(leaks []*GroupRow, l *inspect.Lock, m *member) *GroupRow {
 	if len(leaks) == 0 || !isInLeak(l, m) {
 		return nil
@@ -89,7 +89,8 @@ func leadsLargeLeak(sc *screen.Context, l *inspect.Lock) bool {
 	return l != nil && l.Status().Name == inspect.StatusLeak && sc.Verdict(l).LeakSize() > handful
 }
 
-// LeakAge is the age of the release that the panel advises if the selected row stands for a large leak, and otherwise "".
+// LeakAge returns the age, such as "5m", above which the panel advises releasing the locks of the selected large leak.
+// It is "" for any other row, or without that advice.
 func (v *View) LeakAge(sc *screen.Context) string {
 	first := v.SelectedLock(sc.Snap)
 	g := v.SelectedGroup()
@@ -105,14 +106,14 @@ func (v *View) LeakAge(sc *screen.Context) string {
 	return verdict.OverdueAge()
 }
 
-// onLeakRow returns the context for the panel of such a row.
+// onLeakRow returns a copy of the context in which verdicts describe a whole leak.
 func onLeakRow(sc *screen.Context) *screen.Context {
 	ofRow := *sc
 	ofRow.OnLeakRow = true
 	return &ofRow
 }
 
-// leakPanel is the panel of the leak's first lock, without what concerns only that one.
+// leakPanel is the panel of the leak's first lock, without the facts that concern only that lock.
 func leakPanel(sc *screen.Context, g *GroupRow) infoPanel {
 	p := panelOf(onLeakRow(sc), g.first)
 	p.title = words.Prose(g.Pattern)

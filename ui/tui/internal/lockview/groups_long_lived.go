@@ -8,17 +8,20 @@ import (
 	"dlock/ui/tui/internal/lockinfo"
 )
 
-// Applications keep loans, lockouts and the like under names with a lock word, and hundreds of them would bury the
-// locks. So a large group of long-lived keys outside the chosen ones is one row, which comes last. That is only layout:
-// its keys keep their status and are counted, since a large leak can look the same.
+// Applications store data such as account lockouts under names that sound like locks, and hundreds of such keys would
+// bury the real locks. A large group of long-lived keys that only a search has found is therefore a quiet group: it
+// gets one row, which comes last.
+//
+// This changes only the layout. The keys keep their status and are counted, since a large leak can look the same.
 
-// A group is quiet once so many of its keys have more than so much time left.
+// A group is quiet once leastQuietKeys of its keys have more than quietTTL left.
 const (
 	leastQuietKeys = 20
 	quietTTL       = 2 * time.Hour
 )
 
-// mayBeQuiet reports whether only a search has found a key, which has no problem, no known waiter and no renewals.
+// mayBeQuiet reports whether a key may belong to a quiet group. It must be outside the chosen patterns, and have no
+// problem, no known waiter and no renewals.
 func mayBeQuiet(l *inspect.Lock) bool {
 	if !l.OnlyFound || l.Stated != nil || words.IsOver(l) {
 		return false
@@ -26,13 +29,15 @@ func mayBeQuiet(l *inspect.Lock) bool {
 	return !hasProblem(l.Status()) && !l.Demand().Certain() && !l.Renewing()
 }
 
-// isLongLived reports whether a key counts for [leastQuietKeys]. The row also stands for those that are near their end.
+// isLongLived reports whether a key counts towards [leastQuietKeys]. Once a group is quiet, its row also stands for the
+// keys that expire sooner.
 func isLongLived(l *inspect.Lock) bool {
 	left, isKnown := l.Expiry.Remaining(lockinfo.ReadAt(l))
 	return isKnown && left > quietTTL && mayBeQuiet(l)
 }
 
-// decideQuiet lets a group stay quiet while it shrinks, so that its rows do not come and go.
+// decideQuiet decides whether the group is quiet. It stays so while it shrinks to a handful, so that its rows do not
+// come and go.
 func (g *group) decideQuiet(hasShortHolds bool) {
 	isLarge := g.longLived >= leastQuietKeys || g.isQuiet && g.longLived > handful
 	g.isQuiet = isLarge && !hasShortHolds

@@ -22,7 +22,8 @@ type demand struct {
 	likely           bool
 }
 
-// demandOf leaves out the clients that stand by on purpose.
+// demandOf returns the demand for a lock. The waiters of an election or of a renewing holder count as standbys, and are
+// left out.
 func demandOf(l *inspect.Lock) demand {
 	hasStandbys := l.Renewing() || l.Kind == dialect.Election
 	if !l.Sure() || words.IsGone(l) || hasStandbys {
@@ -47,7 +48,7 @@ func (g *GroupRow) Filter() string {
 	if g.isLargeLeak() { // its suspects have no status of their own
 		return glob
 	}
-	if words.HasAlarmElsewhere(g.problem.Value) { // such a lock is no problem itself
+	if words.HasAlarmElsewhere(g.problem.Value) { // the alarm is on another lock, so is:problem would not match
 		return glob + " state:" + string(g.problem.Value.Name)
 	}
 	if g.problem.Known {
@@ -83,7 +84,7 @@ func activityFact(sc *screen.Context, a *activity) words.Fact {
 	return words.Fact{Label: "activity", Text: "at least " + text.Count(n) + " acquisitions/min" + ended}
 }
 
-// head counts the keys of a group without a problem.
+// head returns the first line of the panel for a group without a problem, which counts its keys.
 func (g *GroupRow) head(sc *screen.Context) words.Fact {
 	mayBeUnseen := g.held+g.possible == 0 && sc.MayMissLocks()
 	if mayBeUnseen || words.QuorumLost(sc.Target()) {
@@ -102,7 +103,7 @@ func groupPanel(sc *screen.Context, g *GroupRow) infoPanel {
 		return degradedPanel(sc, g)
 	}
 	chip := sc.Strong
-	concern := needsNoAction // its border has the key that opens it
+	concern := needsNoAction // the panel's border already offers the key that opens the group
 	if g.problem.Known {
 		chip, _ = g.badge(sc)
 		concern = isTrouble
@@ -129,7 +130,7 @@ func groupPanel(sc *screen.Context, g *GroupRow) infoPanel {
 		activityFact(sc, &g.activity),
 		{Label: "note", Text: "most holds shorter than a refresh are not counted"},
 	}
-	if g.isQuiet { // it keeps the other facts, since a large leak can look the same
+	if g.isQuiet { // the activity and the usual hold stay, since a large leak can look the same
 		why := words.Fact{Label: "note", Text: "many last for hours; none has a known waiter or renewals"}
 		b.Facts = []words.Fact{why, activityFact(sc, &g.activity), {Label: "usually", Text: usual}}
 	}

@@ -11,8 +11,8 @@ import (
 	"dlock/ui/tui/internal/lockinfo"
 )
 
-// Arrangement is an order for the rows of the list: everything it depends on, as
-// values.
+// Arrangement has everything that filtering and sorting a snapshot depends on, so that the work can run outside the
+// event loop.
 type Arrangement struct {
 	Snap    inspect.Snapshot
 	filter  filter.Filter
@@ -21,20 +21,21 @@ type Arrangement struct {
 	folding Folding
 	// room is the number of rows that the screen has for this list.
 	room int
-	// folds says that groups may get one row, and that free locks keep theirs. listsEnded gives a row
-	// to each ended lock.
+	// folds says that groups may get one row, and that free locks keep their rows. listsEnded says that every ended
+	// lock gets a row.
 	folds, listsEnded bool
 	isScrolled        bool
 	selected          inspect.ID
 	queues            map[inspect.ID]lockinfo.Queue
 	// narrated are the keys that always have a row.
 	narrated []string
-	// before is the order that known rows keep, nil if they may move.
+	// before is the order that the present rows must keep. It is nil if they may move.
 	before []inspect.ID
 	sorter *sorter
 }
 
-// listing is the rows of the list. A row is the index of a lock, or -1-n for groups[n].
+// listing is the rows of the table, with what was found out while they were chosen. A row is the index of a lock in the
+// snapshot, or -1-n for groups[n].
 type listing struct {
 	rows       []int
 	ids        []inspect.ID
@@ -63,8 +64,7 @@ type Arranged struct {
 	calm bool
 }
 
-// Arrangement is the work of putting a snapshot's locks in order. With keep, the rows that are
-// shown keep their order.
+// Arrangement prepares the sorting of a snapshot's locks. With keep, the rows that are shown keep their order.
 func (v *View) Arrangement(s inspect.Snapshot, keep bool) Arrangement {
 	if v.sorter == nil {
 		v.sorter = new(sorter)
@@ -93,7 +93,7 @@ func (v *View) Arrangement(s inspect.Snapshot, keep bool) Arrangement {
 	return o
 }
 
-// CursorJustMoved reports that rows must not move yet: a key for the selected one may follow.
+// CursorJustMoved reports that rows must not move yet, since the user may be about to press a key for the selected one.
 func (v *View) CursorJustMoved(now time.Time) bool { return now.Sub(v.MovedAt) < cursorRest }
 
 // Outdated reports whether the filter or the order has changed since the rows were arranged.
@@ -102,7 +102,8 @@ func (v *View) Outdated(r Arranged) bool {
 	return r.filter.Source != v.Filter.Source || orderChanged || r.folding != v.Folding
 }
 
-// folds reports whether groups are folded. A filter or another order is about single locks.
+// folds reports whether groups are folded. They are not under a filter or another sort order, since the user then looks
+// for single locks.
 func (v *View) folds() bool {
 	return v.Folding != FoldNone && v.Filter.Empty() && v.bySeverity()
 }
@@ -118,9 +119,8 @@ func (o Arrangement) Arrange() Arranged {
 	return r
 }
 
-// SetRows takes rows that are in order. A lock that went away under the cursor
-// stays there until the cursor leaves it, instead of taking the cursor along to
-// the end of the list.
+// SetRows shows the result of an [Arrangement]. If the selected lock has ended, its row stays under the cursor until
+// the cursor moves. Otherwise it would take the cursor along to the end of the list.
 func (v *View) SetRows(r Arranged) {
 	locks := r.Snap.Locks
 	rows := r.rows
@@ -156,7 +156,7 @@ func (v *View) SetRows(r Arranged) {
 	}
 
 	left := slices.IndexFunc(rows, func(row int) bool { return v.Opened != "" && row < 0 && r.groups[-1-row].Filter() == v.Opened })
-	if left >= 0 && v.Filter.Empty() { // back from that group: the next key is meant for its row
+	if left >= 0 && v.Filter.Empty() { // the user has left the opened group, so its row is selected
 		v.Rows = rows
 		v.Opened = ""
 		v.MovedAt = r.Snap.At
@@ -177,7 +177,7 @@ func (v *View) SetRows(r Arranged) {
 	from := slices.Index(ids, id)
 	endedRowLeft := from < 0 && ended
 	if endedRowLeft && r.before == nil && !v.CursorElsewhere {
-		v.MovedAt = time.Time{} // a cursor that moved on would wander from one short lock to the next
+		v.MovedAt = time.Time{} // drop the selection, or it would wander from one short lock to the next
 	}
 	chosenRowFell := from > to && !v.NothingChosen() && !v.CursorElsewhere
 	if chosenRowFell && rows[from] >= 0 && locks[rows[from]].State == inspect.Expired {
@@ -192,7 +192,7 @@ func (v *View) SetRows(r Arranged) {
 	}
 
 	v.Rows = rows
-	if v.NothingChosen() { // there is no selection to search a long list for
+	if v.NothingChosen() { // this saves Set the search for the selected row
 		v.IDs = nil
 	}
 	v.Set(ids)

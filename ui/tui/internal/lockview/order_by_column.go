@@ -29,7 +29,7 @@ const (
 	NumOrders // how many there are
 )
 
-// OrderWords are the orders as they are typed, orderLabels as the table's border has them.
+// OrderWords has the word that the user types for each order, and orderLabels its name in the table's border.
 var (
 	OrderWords  = []string{"state", "name", "ttl", "age", "waiters", "holder"}
 	orderLabels = [NumOrders]text.Safe{"state, name", "name", "TTL", "age", "waiters", "holder"}
@@ -87,7 +87,8 @@ func rankHolder(l *inspect.Lock) (int64, text.Safe) {
 	return onlyValue, c.ID(lockdesc.Format{Live: true})
 }
 
-// compareHolders takes two locks of one rank. The digits of a random token are no numbers.
+// compareHolders compares two locks of the same rank by holder. Numbers in names sort by value, but random tokens sort
+// as text.
 func compareHolders(a, b ranked) int {
 	if a.rank == namedHolder {
 		return compareNames(string(a.holder), string(b.holder))
@@ -95,9 +96,9 @@ func compareHolders(a, b ranked) int {
 	return cmp.Compare(a.holder, b.holder)
 }
 
-// compareRanked orders equal locks by key.
+// compareRanked compares two locks in a sort order, and breaks a tie by their keys.
 func compareRanked(locks []*inspect.Lock, a, b ranked, by Order, reverse bool) int {
-	// What is gone stands below everything that is there.
+	// Ended locks come last, also in a reversed order.
 	if a.gone != b.gone {
 		return fn.TrueFirst(!a.gone, !b.gone)
 	}
@@ -120,8 +121,8 @@ func compareRanked(locks []*inspect.Lock, a, b ranked, by Order, reverse bool) i
 	return cmp.Or(c, cmp.Compare(la.ID.DB, lb.ID.DB))
 }
 
-// rank is what a column sorts by, smallest first: what ends first, what is
-// held longest, what most wait for.
+// rank returns the number by which a lock is sorted, smallest first. The first lock is the one that expires first, is
+// held longest or has the most waiters.
 func rank(l *inspect.Lock, by Order) int64 {
 	switch by {
 	case ByTrouble:
@@ -155,9 +156,8 @@ func rank(l *inspect.Lock, by Order) int64 {
 // cursorRest is how long the cursor must have been still before rows move again.
 const cursorRest = 2 * time.Second
 
-// keepOrder returns the wanted rows in the order in which their identities
-// stood before, with new ones at the end: rows do not move under a hand that
-// is about to press a key.
+// keepOrder returns the wanted rows and their IDs in the order of before, with new rows at the end. Rows then do not
+// move while the user is about to press a key.
 func keepOrder(before []inspect.ID, wanted []int, ids []inspect.ID) ([]int, []inspect.ID) {
 	if slices.Equal(before, ids) {
 		return wanted, ids
@@ -176,7 +176,7 @@ func keepOrder(before []inspect.ID, wanted []int, ids []inspect.ID) ([]int, []in
 	return fn.Map(order, func(n int) int { return wanted[n] }), fn.Map(order, func(n int) inspect.ID { return ids[n] })
 }
 
-// compareNames is the order of bytes, except that a number comes before one with more digits: order:2 before order:10.
+// compareNames compares bytes, except that a number comes before one with more digits: order:2 before order:10.
 func compareNames(a, b string) int {
 	same := 0
 	for same < len(a) && same < len(b) && a[same] == b[same] {

@@ -11,8 +11,9 @@ import (
 	"dlock/ui/tui/internal/lockinfo"
 )
 
-// The default order. Problems and suspects have that of order_problems_rank.go. The other rows hold still: those of the first
-// scan go by name, and later ones are added below them. In a list with more than one page, order_first_page.go may swap them.
+// The default order. Problems and suspects come first, as order_problems_rank.go ranks them. The other rows hold still:
+// those of the first scan are sorted by name, and later ones are added below them. In a list with more than one page,
+// order_first_page.go may swap them.
 
 // section is a part of the default order.
 type section uint8
@@ -20,15 +21,15 @@ type section uint8
 const (
 	ofProblems section = iota
 	ofSuspects
-	ofEndedProblems // while their queues drain
+	ofEndedProblems // former problems, while their queues drain
 	ofSteadyRows
 	ofUnfoldedGroups
 	ofGroupsWithSpareRows
 	ofSpareRows
 	ofPossibleLocks
 	ofQuietGroups
-	ofQuietKeys  // which fill free lines
-	ofEndedLocks // in a list where those do not keep their rows
+	ofQuietKeys  // the keys of quiet groups, which fill free lines
+	ofEndedLocks // only in a list that does not fold groups
 	numSections
 )
 
@@ -53,7 +54,7 @@ func comparePlaces(a, b place) int {
 	)
 }
 
-// place is that of a lock. c is nil unless it is a problem or a suspect, and unfolded is the
+// place returns the place of a lock. c is nil unless the lock is a problem or a suspect. unfolded is the
 // [group.unfoldedRow] of its group.
 func (m *member) place(c *rankedCase, unfolded *GroupRow, folds bool) place {
 	switch {
@@ -71,8 +72,8 @@ func (m *member) place(c *rankedCase, unfolded *GroupRow, folds bool) place {
 	return place{section: ofSteadyRows}
 }
 
-// standsOutOf reports whether a case has a place above its unfolded group. Either may be nil. Many quiet locks of one
-// group are probably meant to be that way, and would push the other suspects off the screen.
+// standsOutOf reports whether a case is listed above the other locks of its unfolded group. Either may be nil. Many
+// quiet suspects of one group are not: they are probably intended, and would push other suspects off the screen.
 func (c *rankedCase) standsOutOf(unfolded *GroupRow) bool {
 	if c == nil {
 		return false
@@ -100,12 +101,12 @@ type placed struct {
 	place
 }
 
-// namedRows are the rows of a section that go by name. They are most of a long list, and those that are held stay
-// in their order without being compared.
+// namedRows are the rows of a section that are sorted by name, which are most of a long list. The held locks arrive in
+// that order already, so only the free ones need sorting.
 type namedRows struct{ held, free []int }
 
-// recordArrivals dates the new rows. A possible lock stands below all others, so it arrives only once it
-// is known to be a lock.
+// recordArrivals records when each lock got its row. A possible lock has its own section further down, so it arrives
+// only once it is certain.
 func (f *folder) recordArrivals(locks []*inspect.Lock, rows []int) {
 	before := f.arrivals
 	if len(rows) > mostAssessed || before == nil && !f.isScanned {
@@ -125,8 +126,8 @@ func (f *folder) recordArrivals(locks []*inspect.Lock, rows []int) {
 	}
 }
 
-// inSections returns the rows of a listing in the default order, and when those locks arrived that have
-// their place by that. The rows are valid until the next call.
+// inSections returns the rows of a listing in the default order, and the arrival times of the locks that are ordered by
+// arrival. The rows are valid until the next call.
 func (f *folder) inSections(o *Arrangement, l *listing) ([]int, map[inspect.ID]time.Time) {
 	if o.folds {
 		f.recordArrivals(o.Snap.Locks, l.rows)
@@ -186,7 +187,7 @@ func (f *folder) inSections(o *Arrangement, l *listing) ([]int, map[inspect.ID]t
 	return f.joinSections(o.Snap.Locks, others), arrivals
 }
 
-// joinSections puts the rows that go by name between the others, which are sorted.
+// joinSections merges the rows in f.named with the others, which must be sorted by place.
 func (f *folder) joinSections(locks []*inspect.Lock, others []placed) []int {
 	rowOf := func(p placed) int { return p.row }
 	rows := f.sorted[:0]
@@ -202,7 +203,7 @@ func (f *folder) joinSections(locks []*inspect.Lock, others []placed) []int {
 	return f.sorted
 }
 
-// rankedAsHeld ranks lock i in the default order, where a lock that has ended stands as if it were held.
+// rankedAsHeld ranks lock i for the default order, in which an ended lock keeps the place of a healthy held one.
 func rankedAsHeld(locks []*inspect.Lock, i int) ranked {
 	if words.IsOver(locks[i]) {
 		return ranked{i: int32(i), rank: lockinfo.HealthyRank}

@@ -14,7 +14,7 @@ import (
 	"dlock/ui/tui/internal/tuitest"
 )
 
-// heldLock expires too soon to be a suspect.
+// heldLock returns a lock that expires too soon to be a suspect.
 func heldLock(key string) *inspect.Lock { return tuitest.PlainLock(key, "h", 30*time.Second) }
 
 // oldLock is a quiet suspect.
@@ -98,7 +98,7 @@ func TestTheOrderHoldsStillWhileWaitersComeAndGo(t *testing.T) {
 		if second >= 100 {
 			b, c = 0, 0
 		}
-		if second >= 125 && second < 130 { // one after the other becomes a quiet lock
+		if second >= 125 && second < 130 { // the locks become quiet suspects one after the other
 			continue
 		}
 		if second >= 130 {

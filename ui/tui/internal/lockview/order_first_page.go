@@ -11,11 +11,11 @@ import (
 	"dlock/ui/tui/internal/fn"
 )
 
-// Free locks keep their rows, and could fill the first page. A row in use below that page therefore swaps with one
-// that has been idle for a while. Both then keep their seats, so that no other row moves.
+// Free locks keep their rows, and could fill the first page. A row in use below that page therefore swaps with one that
+// has been idle for a while. Each row's position, its seat, is remembered, so that no other row moves.
 
-// keepsSeatFor is how long a lock that was held only once stays on the page after its hold. One that recurs stays for
-// [betweenHolds]. A group counts from when snapshots last listed a lock of it, held or ended.
+// keepsSeatFor is how long a lock that was held only once stays on the page after its hold. A lock that is held
+// repeatedly stays for [betweenHolds]. For a group, the time runs from the last snapshot that listed one of its locks.
 const keepsSeatFor = 2 * time.Second
 
 // seatNumbers has the positions of rows, counted from 1.
@@ -28,11 +28,11 @@ type seating struct {
 	neededAt time.Time
 }
 
-// occupant is a row that is no problem or suspect.
+// occupant is a row that may be swapped, which excludes problems and suspects.
 type occupant struct {
 	row int
 	id  inspect.ID
-	// isInUse says that it claims a seat on the page, and isIdle that it gives one up. A lock between two holds does
+	// A row that is in use claims a seat on the page, and an idle one gives its seat up. A lock between two holds is
 	// neither.
 	isInUse, isIdle bool
 	// recurs says that it is likely to be used again. usedAt is the end of its last hold, or zero.
@@ -43,7 +43,8 @@ type occupant struct {
 	isSelected  bool
 }
 
-// seat reorders the rows of a listing that has the default order, and returns the seats that apply, or nil.
+// seat swaps rows in use onto the first page of a listing in the default order. It returns the rows' seats, or nil if
+// the default order applies.
 func (f *folder) seat(o *Arrangement, l *listing) seatNumbers {
 	if !o.folds {
 		return nil
@@ -68,7 +69,7 @@ func (f *folder) seat(o *Arrangement, l *listing) seatNumbers {
 
 	seats := make(seatNumbers, len(rows))
 	remembered := make(seatNumbers, above+len(rows))
-	for n, row := range l.rows[:above] { // a suspect that is cleared stays where it is
+	for n, row := range l.rows[:above] { // a row that stops being a suspect stays where it is
 		remembered[l.idOf(o.Snap.Locks, row)] = 1 + n
 	}
 	for n, one := range occupants {
@@ -128,8 +129,8 @@ func (s *seating) restore(occupants []occupant) {
 	slices.SortStableFunc(occupants, func(a, b occupant) int { return cmp.Compare(number(a), number(b)) })
 }
 
-// swapSeats gives the rows in use below the page the seats that are to be had on it. The many locks of a large group
-// get only those that the others leave.
+// swapSeats moves the rows in use from below onto the page, while rows there give way. The locks of a large group get
+// only the seats that the other rows leave.
 func swapSeats(page, below []occupant) {
 	for _, ofMany := range []bool{false, true} {
 		for n, one := range below {
@@ -157,7 +158,7 @@ func seatFor(one occupant, page []occupant) int {
 	return best
 }
 
-// compareClaims puts the row first that is least likely to be missed on the page.
+// compareClaims sorts first the row that the user is least likely to miss on the page.
 func compareClaims(a, b occupant) int {
 	return cmp.Or(
 		fn.TrueFirst(a.isIdle, b.isIdle),

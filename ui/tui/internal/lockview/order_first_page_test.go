@@ -19,7 +19,7 @@ func pageOf(rows int) *View {
 	return v
 }
 
-// recurringLock is free since a second, and has had several holds.
+// recurringLock returns a lock that has had several holds, and has been free since the given second.
 func recurringLock(key string, second int) *inspect.Lock {
 	l := endedLock(key, second)
 	l.Traced = &inspect.Traced{Holds: make([]inspect.TracedHold, 2)}

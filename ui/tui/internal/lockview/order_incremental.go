@@ -13,7 +13,7 @@ import (
 // sorter keeps the counts and the order of the last snapshot that was arranged, so that only
 // the changed locks of the next one are counted and sorted.
 type sorter struct {
-	mu      sync.Mutex // few locks are arranged in the event loop, many outside it
+	mu      sync.Mutex // a short list is arranged in the event loop, a long one outside it
 	counter lockinfo.Counter
 	folder  folder
 	by      Order
@@ -59,7 +59,7 @@ func (s *sorter) arrange(o Arrangement) (listing, lockinfo.Counts) {
 	l.stuckRows = s.folder.stuckRows
 	l.unassessed = s.folder.unassessed
 
-	switch { // the rows are in a buffer of the folder
+	switch { // the folder reuses the buffer of l.rows, so the result needs another slice
 	case slices.Equal(l.rows, l.matching):
 		l.rows = l.matching
 	case slices.Equal(l.rows, s.rows):
@@ -125,8 +125,8 @@ func (s *sorter) insert(locks []*inspect.Lock, added []ranked) {
 	}
 }
 
-// matching returns the indexes of the locks that pass the filter, in order. It shares the last
-// result if it can: a new list of very many rows every second is much garbage.
+// matching returns the indexes of the locks that pass the filter, in order. It reuses the last result while that is
+// unchanged, to avoid allocating a very long slice at each refresh.
 func (s *sorter) matching(locks []*inspect.Lock, f filter.Filter) []int {
 	rows := s.matches[:0]
 	shared := true

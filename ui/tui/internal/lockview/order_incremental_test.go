@@ -76,7 +76,7 @@ func TestIncrementalArrangementEqualsOneFromScratch(t *testing.T) {
 				t.Fatalf("seed %d, snapshot %d: the previous rows were changed", seed, s.Seq)
 			}
 			last, lastRows, lastIDs = got, rows, ids
-			if random.IntN(10) > 0 { // else it is outdated
+			if random.IntN(10) > 0 { // otherwise the result is dropped, as an outdated one is
 				v.SetRows(got)
 			}
 		}

@@ -11,16 +11,16 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// mostAssessed bounds the locks that are assessed for each snapshot. In a longer list those are, for
-// each status, so many that clients want and so many other notable ones, and then so many with names of
-// their own. With one bound for all, a large leak would push other problems down the list.
+// mostAssessed bounds the locks that are assessed for each snapshot. It applies separately to the wanted locks of each
+// status, to the [notable] locks of each status, and to the rest. With one bound for all, a large leak would push other
+// problems down the list.
 const mostAssessed = 1000
 
-// rankedCase is a problem or a suspect of dlock why, or a lock that keeps the place of one.
+// rankedCase is a problem or a suspect of dlock why, or a lock that has stopped being one but keeps its place.
 type rankedCase struct {
 	diagnosis.Case
 	rank caseRank
-	// rankedAt is when it last had the severity of its rank, and wantedAt when clients last wanted it.
+	// rankedAt is when the lock last had the severity of its rank. wantedAt is when clients last wanted the lock.
 	rankedAt, wantedAt time.Time
 	// current is false for a lock that only keeps its place. Its Case is then outdated.
 	current bool
@@ -37,8 +37,8 @@ func (c *rankedCase) isQuiet() bool {
 // cases has the problems and suspects of a list. It is replaced for each snapshot, and never changed.
 type cases map[inspect.ID]*rankedCase
 
-// CaseOf returns a lock as the survey of the shown snapshot lists it, which knows more than the lock
-// alone, such as the size of its leak.
+// CaseOf returns a lock's case from the survey of the shown snapshot. That case has facts that the lock alone lacks,
+// such as the size of its leak.
 func (v *View) CaseOf(l *inspect.Lock) (c diagnosis.Case, listed bool) {
 	ranked := v.cases[l.ID]
 	if ranked == nil || !ranked.current {
@@ -77,7 +77,8 @@ func (f *folder) assess(s *inspect.Snapshot, selected int) {
 	})
 }
 
-// candidates returns the indexes of the locks to assess and the problems beyond the bound. It forgets which were cases.
+// candidates returns the indexes of the locks to assess, and the problems that [mostAssessed] leaves out. It also
+// resets isCase and isSuspect of every member.
 func (f *folder) candidates(locks []*inspect.Lock, selected int) (indexes []int, omitted []*inspect.Lock) {
 	wanted := make([]int, len(inspect.Statuses()))
 	notable := make([]int, len(wanted))
@@ -109,8 +110,8 @@ func (f *folder) candidates(locks []*inspect.Lock, selected int) (indexes []int,
 	return indexes, omitted
 }
 
-// surveyOf returns what dlock why lists of some locks, except for the young holds: those of healthy
-// jobs would move to the top and back.
+// surveyOf returns the cases that dlock why would list for the locks at indexes. It omits young holds, since healthy
+// jobs would otherwise move to the top and back.
 func surveyOf(s inspect.Snapshot, indexes []int, omitted []*inspect.Lock) cases {
 	all := s.Locks
 	s.Locks = make([]*inspect.Lock, len(indexes))
@@ -122,13 +123,15 @@ func surveyOf(s inspect.Snapshot, indexes []int, omitted []*inspect.Lock) cases 
 		a.Status = lockdesc.StatusOf(l)
 		return a
 	}
-	// The summary says that waiters are unknown without a trace, so no lock is a suspect for that alone.
+	// The run counts as traced, so that unknown waiters alone make no lock a suspect. The summary reports those
+	// instead.
 	survey := diagnosis.NewSurvey(s, diagnosis.Run{Began: s.At, Traced: time.Second, OfLiveView: true}, assess)
 	survey.CountInLeaks(omitted)
 
 	listed := make(cases)
 	for _, c := range slices.Concat(survey.Problems, survey.Suspects) {
-		// Without a quorum, a survey lists a lock only at the moments when two clients try to acquire it.
+		// Without a quorum, a survey lists an unknown lock only while two clients try to acquire it, so its row would
+		// jump.
 		isInOutage := c.Status.Name == inspect.StatusUnknown && words.QuorumLost(s.Target)
 		if c.Suspicion == diagnosis.Young || isInOutage {
 			continue

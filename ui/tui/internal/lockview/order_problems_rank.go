@@ -8,11 +8,11 @@ import (
 	"dlock/ui/internal/diagnosis"
 )
 
-// A problem or a suspect gets its place when it is first listed, and keeps it until its severity changes. dlock why
-// orders cases of equal severity by their waiters and ages, which differ in each snapshot.
+// A problem or a suspect gets its place when it is first listed, and keeps it until its severity changes. The order of
+// dlock why would keep moving rows, since it also depends on waiters and ages.
 
-// waitersReturn is how long a row that is no longer a problem or a suspect keeps its place without waiters.
-// Those come and go.
+// waitersReturn is how long a former problem or suspect keeps its place after its last waiter, since waiters come and
+// go.
 const waitersReturn = 30 * time.Second
 
 // caseRank is the place of a case in the default order.
@@ -20,11 +20,11 @@ type caseRank struct {
 	section section
 	// own is the case as it was when it got its severity.
 	own *diagnosis.Case
-	// lead is own, except that all locks of a leak share one.
+	// lead is the case by which the row is sorted. It is own, except that all locks of a leak share one.
 	lead *diagnosis.Case
 }
 
-// severity is what may move a row when it changes.
+// severity has the facts about a case whose change may move its row.
 type severity struct {
 	class     diagnosis.Class
 	problem   inspect.Status // zero for any other status, such as held and released
@@ -42,14 +42,14 @@ func severityOf(c *diagnosis.Case) severity {
 	return s
 }
 
-// ranksByName reports whether the waiters of a problem have no say in its place. While nodes fail, clients join and
+// ranksByName reports whether a problem is ranked without regard to its waiters. While nodes fail, clients join and
 // leave the queue with each attempt.
 func ranksByName(s inspect.Status) bool {
 	return s.Name == inspect.StatusUnknown || s.Name == inspect.StatusPartial || s.Name == inspect.StatusLost
 }
 
-// keptCase returns earlier, which may be nil, if it has the severity of the latest case, and otherwise a copy of that.
-// Quiet locks have no waiters, and go by their ages as those become known.
+// keptCase returns the case to rank by: earlier if the severity is unchanged, and otherwise a copy of latest. earlier
+// may be nil. A quiet suspect always gets the copy, so that it is ranked by its age once that is known.
 func keptCase(earlier *diagnosis.Case, latest diagnosis.Case) *diagnosis.Case {
 	isRanked := earlier != nil && latest.Class() != diagnosis.Other
 	if isRanked && severityOf(earlier) == severityOf(&latest) {
@@ -62,7 +62,8 @@ func keptCase(earlier *diagnosis.Case, latest diagnosis.Case) *diagnosis.Case {
 	return &kept
 }
 
-// leakLeads has the case that gives each leak its place, by group. Its locks change as they expire.
+// leakLeads has the case that gives each leak its place, by group. It is kept apart from the leak's locks, which change
+// as they expire.
 type leakLeads map[string]*diagnosis.Case
 
 // after returns the leads of the leaks that a survey lists.
@@ -90,9 +91,11 @@ func (c *rankedCase) rankListed(old *rankedCase, leads leakLeads) {
 	}
 }
 
-// keepingPlace returns the case of a lock that has become less severe, if its row stays because clients wanted it, and
-// otherwise c. c is nil if the latest survey does not list the lock. isChoosing says that the user has chosen a row.
-// Without that, the panel is about the first row, which must then be the worst.
+// keepingPlace lets a lock that has become less severe keep its row's place while clients still want it. It returns the
+// case with the old rank if so, and otherwise c, which is nil if the latest survey does not list the lock.
+//
+// isChoosing says that the user has selected a row. If not, the panel is about the first row, which must then be the
+// worst.
 func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Time, isChoosing bool) *rankedCase {
 	if old == nil || l.Muted {
 		return c
@@ -105,7 +108,8 @@ func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Tim
 	if is <= was || l.HoldStatus().Problem() || now.Sub(old.wantedAt) >= waitersReturn {
 		return c
 	}
-	// The short waits behind the next holders are normal. A chosen row may be one that the user has released.
+	// Once a suspect's long hold has ended, short waits behind the next holders are normal. The row stays if the user
+	// has selected one, since they may have just released this lock.
 	if was == diagnosis.Suspect && !isChoosing && old.longHoldHasEnded(l, now) {
 		return c
 	}

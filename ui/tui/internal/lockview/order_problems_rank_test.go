@@ -22,7 +22,8 @@ func withFlag(l *inspect.Lock, f inspect.Flag) *inspect.Lock {
 	return l
 }
 
-// problemLocks returns a way to make a lock of each problem status. A lock that changes hands is free if asked.
+// problemLocks returns a constructor for a lock of each problem status. The argument free makes a lock that changes
+// hands free.
 func problemLocks() map[string]func(key string, free bool) *inspect.Lock {
 	finding := func(id string, severity inspect.Severity) func(string, bool) *inspect.Lock {
 		return func(key string, _ bool) *inspect.Lock { return withFinding(oldLock(key), id, severity) }

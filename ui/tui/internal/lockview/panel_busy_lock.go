@@ -15,13 +15,13 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// busiest is nil if no lock on the screen has waiters or changes hands often.
+// busiest returns the busiest visible lock. It is nil if none has waiters or changes hands often.
 func (v *View) busiest(sc *screen.Context) *inspect.Lock {
 	return fn.Find(v.visibleLocks(), func(l *inspect.Lock) bool { return l.ID == sc.Handovers.Busiest() })
 }
 
-// addBusiest describes the lock with the longest wait, or else the busiest, which may be nil, in a summary that has no
-// problem with a lock to report.
+// addBusiest adds the lock with the longest wait to the summary, or else busiest, which may be nil. It adds nothing if
+// the summary reports a problem with a lock.
 func (p *infoPanel) addBusiest(sc *screen.Context, busiest *inspect.Lock) {
 	// While the header counts waiters, a lock without any would seem to contradict it.
 	l := cmp.Or(sc.Counts.LongestAwaited, busiest)
@@ -56,7 +56,7 @@ func (p *infoPanel) addBusiest(sc *screen.Context, busiest *inspect.Lock) {
 	}
 }
 
-// heldBy follows the key.
+// heldBy returns the words that follow the lock's key, such as "is held by web-1".
 func (p *infoPanel) heldBy(sc *screen.Context, l *inspect.Lock) text.Safe {
 	holders := lockdesc.HoldersOf(l)
 	twiceEachRefresh := time.Duration(sc.Handovers.Rate(l.ID).PerMinute)*sc.Snap.Interval >= 2*time.Minute
@@ -81,7 +81,7 @@ func (p *infoPanel) heldBy(sc *screen.Context, l *inspect.Lock) text.Safe {
 	return "is held by " + holders.Label(sc.Format())
 }
 
-// waitingFact is the zero Fact if nothing is known of the waiters.
+// waitingFact describes a lock's waiters. Its text is "" if nothing is known of them.
 func (p *infoPanel) waitingFact(sc *screen.Context, l *inspect.Lock) words.Fact {
 	const named = 2
 	f := words.Fact{Label: "waiting"}
@@ -104,7 +104,8 @@ func (p *infoPanel) waitingFact(sc *screen.Context, l *inspect.Lock) words.Fact 
 	return f
 }
 
-// longestWait follows the names of the waiters. It is "" if no start of a wait is known.
+// longestWait returns a text such as " for up to 9s", which follows the waiters' names. It is "" if no wait has a known
+// start.
 func longestWait(sc *screen.Context, waiters []tracedWaiter) text.Safe {
 	var since time.Time
 	for _, w := range waiters {
@@ -117,7 +118,7 @@ func longestWait(sc *screen.Context, waiters []tracedWaiter) text.Safe {
 	return " for " + fn.OnlyIf(len(waiters) > 1 && wait >= time.Second, "up to ") + text.Steady(wait)
 }
 
-// activityOf is "" until the lock has changed hands.
+// activityOf says how often a lock changes hands. It is "" before the first handover.
 func activityOf(sc *screen.Context, l *inspect.Lock) text.Safe {
 	rate := sc.Handovers.Rate(l.ID)
 	if rate.PerMinute == 0 {
@@ -130,7 +131,7 @@ func activityOf(sc *screen.Context, l *inspect.Lock) text.Safe {
 	handovers := fn.OnlyIf(rate.AtLeast, "at least ") + count + " a minute"
 	switch {
 	case l.Heard != nil && l.Heard.Wait > 0:
-		hasGaps := !l.Heard.Continuous // in which waits begin unseen
+		hasGaps := !l.Heard.Continuous // a wait may begin unseen in a gap of the trace
 		wait := max(time.Millisecond, l.Heard.Wait.Round(time.Millisecond))
 		return handovers + ", usual wait " + fn.OnlyIf(hasGaps, "at least ") + text.Brief(wait)
 	case l.Stats != nil && l.Stats.Waits > 0:

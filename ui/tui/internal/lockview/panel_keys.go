@@ -9,7 +9,7 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// The keys that the panel offers. They stand in its border, where the smallest panel has room for them.
+// The shortcuts that the panel offers. They are in its border, where even the smallest panel has room for them.
 
 const keyGap = "   "
 
@@ -24,10 +24,11 @@ func lockKeys(sc *screen.Context, l *inspect.Lock) text.Safe {
 		fn.OnlyIf(traces, "o: trace"), fn.OnlyIf(mutes, "I: mute"), fn.OnlyIf(needsClearing(l), clearKey), "enter: details")
 }
 
-// needsClearing reports whether a free lock keeps the row of its problem until that ends or the user clears it.
+// needsClearing reports whether a lock is free but still has a problem. Its row stays until the problem ends or the
+// user clears it.
 func needsClearing(l *inspect.Lock) bool { return hasEnded(l) && l.Status().Problem() }
 
-// clearingStep ends the action for such a lock, and is "" for any other.
+// clearingStep says how to clear the row of a lock that [needsClearing], and is "" for any other lock.
 func clearingStep(sc *screen.Context, l *inspect.Lock) text.Safe {
 	switch {
 	case !needsClearing(l):
@@ -50,7 +51,7 @@ func traceWouldSettle(l *inspect.Lock) bool {
 		return false
 	}
 	s := lockdesc.StatusOf(l)
-	suspected := s.Unconfirmed && s.Name != inspect.StatusLost // no command shows an eviction
+	suspected := s.Unconfirmed && s.Name != inspect.StatusLost // a trace cannot see an eviction
 	stuck := l.Overdue() || l.HoldStatus().Name == inspect.StatusLongHeld || s.Name == inspect.StatusNoExpiry
 	mayHaveWaiters := l.LikelyAwaited() || stuck && !l.Waiters.Known
 	return suspected || mayHaveWaiters

@@ -38,8 +38,8 @@ func (v *View) summaryPanel(sc *screen.Context) infoPanel {
 	return p
 }
 
-// hasUncountedUse reports whether a row shows locks in use that a refresh may find free. The number of
-// held locks would contradict it.
+// hasUncountedUse reports whether a visible row has short holds, which a refresh may miss. The summary must then not
+// give a number of held locks, which could contradict that row.
 func (v *View) hasUncountedUse(sc *screen.Context) bool {
 	return slices.ContainsFunc(v.rowsBetween(v.Window()), func(r row) bool {
 		if r.group != nil {
@@ -49,8 +49,8 @@ func (v *View) hasUncountedUse(sc *screen.Context) bool {
 	})
 }
 
-// withoutRoutineFacts leaves of a calm summary what a reader can act on. The header has the state of a single server, and
-// many clients never renew.
+// withoutRoutineFacts drops the facts of a calm summary that need no action. Renewals are one, since many clients never
+// renew. The state of a single server is the other, since the header shows it.
 func withoutRoutineFacts(sc *screen.Context, b words.Brief) words.Brief {
 	b.Facts = slices.DeleteFunc(b.Facts, func(f words.Fact) bool {
 		return f.Kind == words.FactLiveness || f.Kind == words.FactNodes && len(sc.Target().Nodes) == 1
@@ -58,7 +58,7 @@ func withoutRoutineFacts(sc *screen.Context, b words.Brief) words.Brief {
 	return b
 }
 
-// addUnreadKeys says that a calm summary is not about all keys.
+// addUnreadKeys adds a line about the keys that were not read, so that a calm summary does not seem to cover them.
 func (p *infoPanel) addUnreadKeys(scan inspect.Progress) {
 	if words.AllKeys(scan) || scan.Outside+scan.MorePossible == 0 {
 		return
@@ -85,8 +85,8 @@ func hidesWaiters(sc *screen.Context, l *inspect.Lock) bool {
 
 func isCalm(b words.Brief) bool { return b.Level == words.LevelClear || b.Level == words.LevelUnknown }
 
-// withSuspects names the first suspect of dlock why. Its next step is left to the user, who knows
-// whether work is stuck: a leader or a long job must not be stopped on dlock's word.
+// withSuspects adds the first suspect of dlock why to the summary. It advises no release, since a suspect may be a
+// leader or a long job, and only the user knows whether work is stuck.
 func (v *View) withSuspects(sc *screen.Context, b words.Brief) words.Brief {
 	const ifStuck = "If work is stuck, select its lock for the next step."
 	var first *rankedCase
@@ -118,7 +118,7 @@ func (v *View) withSuspects(sc *screen.Context, b words.Brief) words.Brief {
 		more = "at least " + more
 	}
 	f := words.Fact{Label: "suspect", Text: name + fn.OnlyIf(others > 0, " and "+more), Short: name}
-	if first.Suspicion >= diagnosis.Quiet { // most of those are healthy
+	if first.Suspicion >= diagnosis.Quiet { // most quiet suspects are healthy
 		f.Label = "long hold"
 	}
 	if !isCalm(b) {
@@ -140,8 +140,8 @@ func (v *View) compareSuspects(a, b *rankedCase) int {
 	return cmp.Or(fn.TrueFirst(standsOut(a), standsOut(b)), compareCases(a, b))
 }
 
-// afterTrace replaces the summary's reservation about waiters with the result of a trace, if one has covered all locks.
-// Other reservations come and go, so they become notes.
+// afterTrace puts the result of a trace of all locks into the summary's first line, in place of "waiters unknown". Any
+// other caveat in that line becomes a note, since such caveats come and go.
 func afterTrace(sc *screen.Context, b words.Brief) words.Brief {
 	recallsProblem := b.Level == words.LevelClear && sc.TracedProblem != nil
 	if sc.TracedAt.IsZero() || !b.SaysNoAlarm && !recallsProblem {

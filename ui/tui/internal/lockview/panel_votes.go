@@ -12,7 +12,7 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// The pane of votes, which takes the place of the events unless the screen is large.
+// The pane of votes has a line for each node. It replaces the pane of events, unless the screen has room for both.
 
 // hasVotes reports whether several nodes vote on a lock, which may be nil.
 func hasVotes(sc *screen.Context, l *inspect.Lock) bool {
@@ -20,7 +20,8 @@ func hasVotes(sc *screen.Context, l *inspect.Lock) bool {
 	return l != nil && l.OnRedis() && t.Topology != inspect.Cluster && len(t.Nodes) > 1 && len(l.Copies) == len(t.Nodes)
 }
 
-// votesAreInTrouble reports whether a line for each node tells more than the events. Those of healthy nodes are equal.
+// votesAreInTrouble reports whether a lock lacks votes or nodes. Only then is the pane useful, since healthy nodes all
+// show the same line.
 func votesAreInTrouble(l *inspect.Lock) bool {
 	return l.CopyVerdict() != inspect.CopiesSufficient || l.Votes.Unreachable > 0
 }

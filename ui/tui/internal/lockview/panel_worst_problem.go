@@ -12,7 +12,8 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// The cursor may rest on a healthy row, as it does after a release. The panel must then not read as if all were well.
+// The cursor may rest on a healthy row, as it does after a release. The panel then points to the worst problem
+// elsewhere, so that it does not suggest that all is well.
 
 // concern says how much a panel has to report about its own subject.
 type concern uint8
@@ -62,7 +63,7 @@ func (f *folder) worstProblem(locks []*inspect.Lock, matching []int) worstProble
 	return at(worst)
 }
 
-// trouble is the worst in a deployment, with the way to it. It has no text if nothing is wrong.
+// trouble names the worst problem of a deployment, and how to get to it. It has no text if nothing is wrong.
 type trouble struct {
 	words.Fact
 	isOfLock bool
@@ -101,8 +102,8 @@ func (p worstProblem) fact(sc *screen.Context, where text.Safe) words.Fact {
 	return words.Fact{Text: words.Join(": ", what+more, how) + ".", Short: words.Join(": ", what, how) + "."}
 }
 
-// pointTo makes the trouble the action of a panel that needs none. A panel with advice of its own keeps that, and
-// gets a line for another lock's problem.
+// pointTo makes t the action of a panel that has none of its own. A panel with its own advice keeps it, and gets an
+// extra line if t is another lock's problem.
 func (p *infoPanel) pointTo(t trouble) {
 	switch {
 	case t.Text == "":

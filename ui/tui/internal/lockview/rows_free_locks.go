@@ -14,11 +14,11 @@ import (
 
 // A lock keeps its row between two holds. Otherwise all rows below it would move up and down with each hold.
 
-// mostFreeRows bounds those rows, since names that are used only once would bury the held locks.
+// mostFreeRows bounds the rows of free locks, since names that are used only once would bury the held locks.
 const mostFreeRows = 24
 
-// WithFreeLocks returns the snapshot with the free locks that have a row, but ended too long ago for
-// the snapshot to list them.
+// WithFreeLocks adds to a snapshot the free locks that still have a row, but ended too long ago for the snapshot to
+// list them.
 func (v *View) WithFreeLocks(s inspect.Snapshot) inspect.Snapshot {
 	passed := s.At.Sub(v.at)
 	mayHaveMissedHolds := passed < 0 || passed > max(betweenHolds, 2*s.Interval) || words.QuorumLost(s.Target)
@@ -50,8 +50,8 @@ func (v *View) WithFreeLocks(s inspect.Snapshot) inspect.Snapshot {
 	return s
 }
 
-// FreeLocks returns the ended locks whose rows may stay. The source must keep reading them, or a new
-// hold would go unseen.
+// FreeLocks returns the ended locks whose rows may stay. The caller must have their keys polled, or a new hold would go
+// unseen.
 func (v *View) FreeLocks() (free []*inspect.Lock) {
 	for _, r := range v.nearRows() {
 		if r.lock != nil && (ended(r.lock) || isFreeAfterOverlap(r.lock)) {
@@ -61,13 +61,14 @@ func (v *View) FreeLocks() (free []*inspect.Lock) {
 	return free
 }
 
-// isFreeAfterOverlap reports whether a free lock's problem is one that only a trace has seen, so that
-// snapshots do not keep listing it.
+// isFreeAfterOverlap reports whether a free lock has had two holders. Only a trace sees that problem, so snapshots do
+// not keep listing the lock.
 func isFreeAfterOverlap(l *inspect.Lock) bool {
 	return l.State == inspect.Expired && l.Status() == inspect.Status{Name: inspect.StatusTwoHolders}
 }
 
-// withoutDemand leaves of a lock that is no longer listed what stays true: its history, and the bugs of its clients.
+// withoutDemand returns a copy of a lock that snapshots no longer list, without its outdated waiters and findings. Its
+// history and the bugs of its clients stay true, and are kept.
 func withoutDemand(l inspect.Lock) *inspect.Lock {
 	l.Heard = nil
 	l.Waiters = inspect.Maybe[int]{}
@@ -79,8 +80,8 @@ func withoutDemand(l inspect.Lock) *inspect.Lock {
 	return &l
 }
 
-// updateNodes replaces what the nodes last replied for a lock that is no longer listed. Its key is still read, so it
-// would be listed if a reachable node had it.
+// updateNodes updates each node's reply for a lock that snapshots no longer list. Its key is still polled, so a
+// reachable node must lack it: otherwise the lock would be listed.
 func updateNodes(l *inspect.Lock, nodes []inspect.NodeStatus) {
 	l.Copies = slices.Clone(l.Copies)
 	l.Votes.Unreachable = 0

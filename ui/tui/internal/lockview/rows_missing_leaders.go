@@ -11,13 +11,14 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// A missing leader may have no key, and so no lock. It gets a row above the locks, which cannot be selected: until the
-// user selects a lock, the summary has its action.
+// A missing leader may have no key, and so no lock. It gets a row above the locks, which cannot be selected. The
+// summary says what to do about it.
 
-// mostLeaderRows leaves a small screen to the locks. The header counts all missing leaders.
+// mostLeaderRows bounds these rows, so that a small screen keeps room for locks. The header counts all missing leaders.
 const mostLeaderRows = 3
 
-// missingLeaders leaves out one whose unrenewed lock is the first row, since that row has the next step.
+// missingLeaders returns the missing leaders that get a row. A leader is left out if its unrenewed lock is the first
+// row, since that row's panel has the next step.
 func (v *View) missingLeaders(s *inspect.Snapshot) []inspect.Leadership {
 	if !v.Filter.Empty() {
 		return nil
@@ -31,18 +32,18 @@ func (v *View) missingLeaders(s *inspect.Snapshot) []inspect.Leadership {
 // LeaderRows describes the missing leaders of all deployments that share a table.
 type LeaderRows struct {
 	count int
-	// hasProblem says that the first has been missing for too long.
+	// hasProblem says that a leader has been missing for too long.
 	hasProblem bool
 }
 
-// Add takes those of a view, whose rows are of this snapshot.
+// Add counts the missing leaders of a view. s is the snapshot that the view shows.
 func (r *LeaderRows) Add(v *View, s *inspect.Snapshot) {
 	missing := v.missingLeaders(s)
 	r.count += len(missing)
 	r.hasProblem = r.hasProblem || len(missing) > 0 && missing[0].IsProblem(s.At)
 }
 
-// SetLeaderRows takes their lines from the locks.
+// SetLeaderRows reserves lines for the missing leaders, which leaves fewer for the locks.
 func (v *View) SetLeaderRows(r LeaderRows) {
 	v.leaders = r
 	v.SetHeight(v.height - v.leaderRowCount())
@@ -58,7 +59,8 @@ func leaderLayoutOf[R any](t *draw.Table[R]) leaderLayout {
 	return leaderLayout{width: t.Width, nameAt: t.Indent + state.Width + state.Pad + t.Columns[1].Before}
 }
 
-// leaderRows draws those of the view's own leaders that are problems, or the others. deployment may be "".
+// leaderRows draws this view's missing leaders: those that are problems if problems is set, and otherwise the rest.
+// deployment may be "".
 func (v *View) leaderRows(sc *screen.Context, lay leaderLayout, deployment text.Safe, problems bool) (rows []string) {
 	for _, l := range v.missingLeaders(sc.Snap) {
 		if l.IsProblem(sc.Snap.At) == problems {
@@ -87,7 +89,8 @@ func leaderRow(sc *screen.Context, lay leaderLayout, deployment text.Safe, l ins
 	return ln.Add(sc.Plain, screen.Fitting(ln.Room(), length+": "+action, length)).String()
 }
 
-// ownLeaderRows is nil for a table without locks, which says more about them.
+// ownLeaderRows draws the missing leaders of a single deployment, problems first. It is nil for an empty table, where
+// [putMissingLeadersFirst] reports them.
 func (v *View) ownLeaderRows(sc *screen.Context, lay leaderLayout) []string {
 	if len(v.Rows) == 0 {
 		return nil

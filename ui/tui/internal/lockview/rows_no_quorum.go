@@ -11,15 +11,15 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// The row of a lock without a quorum. It has the holder and the TTL of a hold that may
-// still be running, and otherwise says once why there is none. What cannot be known is left blank.
+// The row of a lock without a quorum. If a hold may still be running, the row has its holder and TTL. Otherwise HOLDER
+// says "no quorum", and the cells that cannot be known are blank.
 
 const noQuorum text.Safe = "no quorum"
 
 // lacksQuorum is false if no node is reachable at all, since the fault may then be dlock's own connection.
 func lacksQuorum(l *inspect.Lock) bool { return l.LacksQuorum() && l.Votes.Unreachable < l.Votes.Of }
 
-// saysNoQuorum reports whether a row has no hold to show.
+// saysNoQuorum reports whether a lock has no quorum, and no hold that may still be running.
 func saysNoQuorum(sc *screen.Context, l *inspect.Lock) bool {
 	return lacksQuorum(l) && !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool {
 		return mayStillHold(sc, l, &o)
@@ -36,9 +36,9 @@ func mayStillHold(sc *screen.Context, l *inspect.Lock, o *inspect.Owner) bool {
 	return len(o.Votes) > 0 || !l.IsFormerHolder(o) && mayHaveTimeLeft
 }
 
-// hasLapsed reports whether a lock without a quorum is past its last known expiry, on no reachable
-// node, and not wanted. It stays unknown, since its holder may reach nodes that dlock cannot, but it
-// needs no row beside that of its group.
+// hasLapsed reports whether a lock without a quorum has probably ended: its last known TTL has passed, no reachable
+// node has it, and no client wants it. Its status stays unknown, since its holder may reach nodes that dlock cannot. In
+// a folded group it needs no row of its own.
 func hasLapsed(l *inspect.Lock, now time.Time) bool {
 	if !lacksQuorum(l) || l.Votes.Agree > 0 || l.Demand().Any() {
 		return false
@@ -48,8 +48,8 @@ func hasLapsed(l *inspect.Lock, now time.Time) bool {
 	return expires && left <= 0
 }
 
-// withoutUnverifiedFree returns the locks of a snapshot, but no free lock of which too few nodes are readable. A client
-// that reaches the others may have acquired it since. Like any other key that is not seen, it has no row.
+// withoutUnverifiedFree returns a snapshot's locks, except the free ones for which too few nodes are readable. A client
+// that reaches the other nodes may have acquired such a lock, so no row may call it free.
 func withoutUnverifiedFree(s *inspect.Snapshot) []*inspect.Lock {
 	failed := words.Failed(s.Target)
 	if len(s.Target.Nodes)-len(failed) >= s.Target.Needed() || len(failed) == 0 {
@@ -61,7 +61,8 @@ func withoutUnverifiedFree(s *inspect.Snapshot) []*inspect.Lock {
 	})
 }
 
-// withoutEmptyGroups drops the empty row of each group that has another one. Without a quorum, no lock is healthy.
+// withoutEmptyGroups drops a group's row of healthy locks if it is empty and the group also has a row of problems. It
+// is for a lost quorum, when no lock is healthy.
 func withoutEmptyGroups(rows []int, groups []*GroupRow, more map[likeness]*GroupRow) []int {
 	empty := make(map[*GroupRow]bool)
 	for k := range more {

@@ -10,14 +10,14 @@ import (
 )
 
 // The row of a group has no holder, TTL or votes, so the lines that the table leaves free show the group's held locks.
-// These spare rows come and go. They stand below all other certain locks and the rows of the groups, and have no lanes.
+// These spare rows come and go. They therefore have no lanes, and come below the groups and all other certain locks.
 
 // spareLocks has the indexes of the locks that may get a spare row, by group.
 type spareLocks map[*group][]int
 
-// offer takes a healthy lock of a folded or quiet group.
+// offer adds lock i of a folded or quiet group, if it is certain and healthy.
 func (s spareLocks) offer(i int, m *member) {
-	isHealthy := !m.isCase || m.isInQuietGroup() // whose keys are all long holds
+	isHealthy := !m.isCase || m.isInQuietGroup() // all keys of a quiet group are long holds, and may be cases
 	if m.certain && isHealthy && len(s[m.group]) < mostAssessed {
 		s[m.group] = append(s[m.group], i)
 	}

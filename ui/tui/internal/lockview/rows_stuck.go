@@ -8,11 +8,11 @@ import (
 	"dlock/ui/tui/internal/lockinfo"
 )
 
-// A worker that dies leaves more locks than the few that always keep their rows in a folded group. The others
-// get the table's free lines before the healthy locks of rows_spare.go do.
+// A dead worker may leave more stuck locks than the few that always keep their rows in a folded group. The surplus gets
+// the table's free lines before the healthy locks of rows_spare.go do.
 
-// mayGetStuckRow reports whether lock i, which has no row yet, may be that of a dead holder. A problem such as a
-// missing vote ends with each short hold, so more rows for it could not be read.
+// mayGetStuckRow reports whether lock i, which has no row yet, may belong to a dead holder. Other problems, such as a
+// missing vote, end with each short hold, so their rows would change too fast to read.
 func (f *folder) mayGetStuckRow(o *Arrangement, i int) bool {
 	m := &f.members.Values[i]
 	if o.folding != FoldUnreadable || !m.group.folded || m.over || !m.certain {
@@ -63,8 +63,8 @@ func (f *folder) reservedLines(rows []int) (n int) {
 
 func (m *member) standsOutOfFoldedGroup() bool { return m.group.folded && (m.problem || m.isCase) }
 
-// OnlyFillsLine reports whether the lock in row i is listed only because a line was free, and no alarm says that it has
-// been held too long. Its holder may well be running.
+// OnlyFillsLine reports whether the lock in row i is listed only because a line was free, and has no alarm for a stuck
+// hold. Its holder may well be running.
 func (v *View) OnlyFillsLine(i int) bool {
 	l := v.LockAt(i)
 	return v.isSpare(l) || slices.Contains(v.stuckRows, v.Rows[i]) && !lockinfo.HasStuckHold(l)

@@ -20,7 +20,7 @@ func endedLock(key string, second int) *inspect.Lock {
 	return &l
 }
 
-// snapshotAt has these locks of lock:* on one node, so many seconds after the start.
+// snapshotAt returns a snapshot of lock:* on one node, so many seconds after the start.
 func snapshotAt(second int, locks ...*inspect.Lock) inspect.Snapshot {
 	s := inspect.Snapshot{At: after(second), Locks: locks, Scan: inspect.Progress{Passes: 1, Match: []string{"lock:*"}}, Target: tuitest.Incident().Target}
 	s.Target.Nodes, s.Target.Quorum = s.Target.Nodes[:1], 1

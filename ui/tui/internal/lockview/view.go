@@ -1,13 +1,3 @@
-// Package lockview is the table of locks, with the panel about the selected lock. A column is one
-// entry in columns.go, and columns_fit.go decides which columns have room. groups.go folds the rows that groups_folding.go,
-// groups_long_lived.go and groups_leak.go choose, rows_missing_leaders.go puts missing leaders above them, order_default.go ranks them, and
-// rows_stuck.go, rows_spare.go and lanes.go fill the lines that are left.
-// columns_votes.go and panel_votes.go draw the votes, and panel_worst_problem.go points from a healthy row to the worst problem.
-// view_extras.go has what the view's owner may add. Sorting is an [Arrangement], a value that can run outside the event loop.
-//
-// order.go filters and sorts the locks. order_problems.go takes the problems and suspects from the survey of package
-// diagnosis, and order_problems_rank.go keeps their order. order_default.go and rows_free_locks.go keep the other rows in place, and order_first_page.go
-// brings held locks to the first page.
 package lockview
 
 import (
@@ -27,14 +17,14 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// View is the table of locks: which rows, in which order, and which of
-// them is selected. The selection is an identity.
+// View is the table of locks: its rows, their order and the selection. The selection is kept by ID, so it follows its
+// row when the order changes.
 type View struct {
-	// Folds are the groups that others were folded into, and the busy ones that were not.
+	// Folds are the wider groups that replace many similar patterns, and the busy groups that stay apart from those.
 	Folds inspect.Groups
 
 	Extras
-	// WorkloadBegan is when other clients replaced the earlier ones, or zero. A lock that ended before has no row.
+	// WorkloadBegan is when the demo last replaced its workers, or zero. A lock that ended earlier has no row.
 	WorkloadBegan time.Time
 
 	draw.List[inspect.ID]
@@ -62,21 +52,21 @@ type View struct {
 	seen       content
 	filledAt   [numColumns]time.Time // when a sparse column last had a value in most rows
 
-	Rows            []int // parallel to IDs; see [listing]
+	Rows            []int // the lock or group of each entry of IDs; see [listing]
 	Matching        []int // indexes of the locks that pass the filter, with a row or not
 	Folding         Folding
 	Opened          string // the filter with which a group was last opened
 	OtherLists      int    // how many other deployments have their rows in the same table
-	Resorted        bool   // by another column just now: the next rows begin at the top
+	Resorted        bool   // the sort column has just changed, so the cursor goes to the top
 	CursorElsewhere bool   // the cursor is in the rows of another deployment
 	Filter          filter.Filter
 	By              Order
 	Reverse         bool
 	MovedAt         time.Time           // when the cursor last moved; zero while no row is chosen
-	SearchAll       inspect.Maybe[bool] // whether all keys are to be searched, once a key has said so
+	SearchAll       inspect.Maybe[bool] // whether to search all keys; unknown until the user toggles it
 
 	stuckRows []int // see [folder.stuckRows]
-	// height is that of the table, which the locks share with the rows of some missing leaders.
+	// height is the number of lines for all rows, including those of missing leaders.
 	height  int
 	leaders LeaderRows
 }
@@ -116,7 +106,8 @@ func (v *View) NothingChosen() bool {
 	return v.MovedAt.IsZero() && (v.Filter.Empty() || v.Filter.Source == v.Opened)
 }
 
-// Overview reports that the worst there is is no lock: no row is marked, and the panel is "Now".
+// Overview reports whether the panel shows the summary or the narrator's text instead of a row. No row is then
+// highlighted.
 func (v *View) Overview(s *inspect.Snapshot, all *lockinfo.Counts) bool {
 	problemsComeFirst := v.Filter.Empty() && v.bySeverity()
 	firstRowIsProblem := len(v.Rows) > 0 && v.Problem(0)
@@ -131,8 +122,8 @@ func (v *View) summaryComesFirst(s *inspect.Snapshot) bool {
 	return words.QuorumLost(s.Target) || isQuarantined || v.leaders.hasProblem
 }
 
-// beginsWithCase reports whether the first row is a problem or a suspect, so that the panel has the
-// answer of dlock why. A warning of the summary comes before a suspect, unless a trace has found that.
+// beginsWithCase reports whether the first row is a problem or a suspect that the panel should explain. A warning in
+// the summary takes priority over a suspect, unless the suspect's lock has been traced.
 func (v *View) beginsWithCase() bool {
 	if len(v.Rows) == 0 || v.LockAt(0) == nil {
 		return false
@@ -144,25 +135,25 @@ func (v *View) beginsWithCase() bool {
 	return c.isSuspect() && (v.calm || c.Lock.Heard != nil)
 }
 
-// ClearChoice takes back the choice of a row.
+// ClearChoice forgets that the user has selected a row, and moves the cursor to the top.
 func (v *View) ClearChoice() {
 	v.MovedAt = time.Time{}
 	v.Navigate(draw.Top)
 }
 
-// Measure fits the columns to the rows on the screen. It follows a key press or a resize, and the
-// first rows; otherwise columns hold still, except for what [View.remeasureNames] does.
+// Measure fits the columns to the rows on the screen. Call it for the first rows, and after a key press or a resize.
+// Between those calls, only [View.remeasureNames] changes the widths of names.
 func (v *View) Measure() {
 	v.measured = v.rowsBetween(v.Window())
 	v.measuredAt = v.at
 	v.updateContent()
 }
 
-// rowIndent is the cells of a row for the cursor and the mark.
+// rowIndent is the number of cells at the start of a row, for the cursor and the mark.
 const rowIndent = 2
 
-// table draws the locks into w by h cells: a title, the columns' names, the visible rows, and the lanes
-// unless those are nil.
+// table draws the title, the column heads and the visible rows into w by h cells. m is nil for a single deployment, and
+// below is nil if there are no lanes.
 func (v *View) table(sc *screen.Context, m *screen.MergedRows, below *laneSection, w, h int) []string {
 	var title, remark text.Safe
 	var content []string
@@ -188,8 +179,8 @@ func lockRow(sc *screen.Context, w int, id inspect.ID, selected bool) *draw.Line
 	return draw.NewLine(w).Add(sc.Strong, sc.Glyph.Cursor+mark(sc, id))
 }
 
-// rowLine draws a row of the table. The bar of the selected one covers only the name, so that the other cells keep
-// their colours: on a background, a full dot would look like an empty one.
+// rowLine draws a row of the table. In the selected row only the name is highlighted, because a filled vote dot on the
+// highlight's background would look like an empty one.
 func rowLine[R any](sc *screen.Context, t *draw.Table[R], id inspect.ID, r R, selected bool) string {
 	if selected {
 		t = new(*t)
@@ -226,7 +217,8 @@ type titleCounts struct {
 	held int
 }
 
-// countedRows leaves out the locks that have ended. Most of them have no row, unless the filter asks for them.
+// countedRows returns the counts for the title. Most ended locks have no row, so they count only if the filter names a
+// state.
 func (v *View) countedRows(sc *screen.Context) titleCounts {
 	all := titleCounts{sc.Counts.Rows, sc.Counts.Held}
 	if !v.Filter.NamesState() {
@@ -235,8 +227,8 @@ func (v *View) countedRows(sc *screen.Context) titleCounts {
 	return all
 }
 
-// titlesFor is what stands in the border of a table with so many rows of all. omitted is the prefix that their
-// names lack.
+// titlesFor returns the two texts in the table's top border. rows is the number of rows, and all counts the locks
+// without the filter. omitted is the prefix that the names are shown without.
 func (v *View) titlesFor(
 	sc *screen.Context, w int, scan inspect.Progress, omitted string,
 	rows int, all titleCounts, position func(text.Safe) text.Safe,
@@ -261,12 +253,12 @@ func (v *View) titlesFor(
 	room := w - frame - text.Width(title)
 	beyond := v.scopeNote(sc, scan, omitted, room-text.Width(position("")))
 	if text.Width(beyond+position(remark)) > room {
-		remark = "" // that rows are missing matters more than their order
+		remark = "" // the note about missing rows matters more than the sort order
 	}
 	return words.Join(", ", title, beyond), position(remark)
 }
 
-// countTitle begins the title. It has no number that the header has.
+// countTitle returns the start of the title. It does not repeat a count that the screen's header shows.
 func (v *View) countTitle(sc *screen.Context, rows int, all titleCounts) text.Safe {
 	n := max(all.Len(), rows)
 	headerHasCounts := sc.Layout.Header > 1 && !sc.Several
@@ -281,7 +273,8 @@ func (v *View) countTitle(sc *screen.Context, rows int, all titleCounts) text.Sa
 	return text.Count(rows) + " of " + words.Plural(n, "key", "keys")
 }
 
-// patternsWithin names all patterns, or the first, or none: a part of one would read as another pattern.
+// patternsWithin names all patterns in w cells, or else the first, or else only their number. It never cuts a pattern,
+// since a part would read as a different one.
 func patternsWithin(w int, patterns []string) text.Safe {
 	all := screen.CleanAll(patterns)
 	first := all[0] + " and " + words.Plural(len(all)-1, "more pattern", "more patterns")
@@ -296,18 +289,18 @@ func (v *View) render(sc *screen.Context, m *screen.MergedRows) []string {
 	lay := sc.Layout
 	w, h := lay.Width, lay.Body()
 	var below *laneSection
-	if m == nil { // deployments have different nodes, and may have the same keys
+	if m == nil { // merged rows get no lanes: deployments differ in nodes, and may share keys
 		below = v.laneSection(sc, v.innerWidth(sc))
 	}
 	lacksSubject := len(v.Rows) == 0 && !v.allEnded(sc) && !v.IsNarrated()
 	if lacksSubject || !v.hasRoomForPanel(lay, m) {
-		return v.table(sc, m, below, w, h) // why there is no row needs the room
+		return v.table(sc, m, below, w, h) // an empty table needs the room to say why it is empty
 	}
 
 	p := v.panel(sc)
 	p.pointTo(v.troubleOf(sc))
 	rows := len(v.Rows) + v.leaderRowCount() + below.height()
-	if below.shows(v.SelectedLock(sc.Snap)) { // one lane is enough
+	if below.shows(v.SelectedLock(sc.Snap)) { // the panel need not repeat the lock's lane
 		p.chart = nil
 	}
 	if m != nil {
@@ -325,7 +318,7 @@ func (v *View) render(sc *screen.Context, m *screen.MergedRows) []string {
 	if showsVotes {
 		side = func(w, h int) []string { return votesAbove(sc, p.lock, w, h, events) }
 	}
-	hasGuide := lay.Footer > 0 && !showsVotes || v.IsNarrated() // either tells the events
+	hasGuide := lay.Footer > 0 && !showsVotes || v.IsNarrated() // the footer or the narrator reports events
 	switch {
 	case lay.Beside > 0 && hasGuide:
 		return draw.SideBySide(w, v.table(sc, m, below, w-lay.Beside, h), p.boxed(sc, lay.Beside, h))
@@ -347,8 +340,8 @@ func (v *View) render(sc *screen.Context, m *screen.MergedRows) []string {
 	return append(append(out, sc.Rule(w, p.title, p.remark)), lines...)
 }
 
-// hasRoomForPanel goes by the most rows that the table has had lately, so that the panel of a short
-// screen does not come and go with each lock.
+// hasRoomForPanel reports whether the panel is shown. On a short screen it uses the recent maximum of rows, so that the
+// panel does not come and go with each lock.
 func (v *View) hasRoomForPanel(lay screen.Layout, m *screen.MergedRows) bool {
 	const leastLines = 3 // the title, the verdict and the action
 	if !lay.PanelIfRoom {
@@ -371,7 +364,8 @@ func mark(sc *screen.Context, id inspect.ID) text.Safe {
 	return " "
 }
 
-// scopeNote says in at most w cells which rows and which prefix the table lacks, and whether it is about all keys.
+// scopeNote returns the note in the title about what the table leaves out, such as skipped keys, other databases and
+// the omitted prefix. It picks the longest form that fits into w cells.
 func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, omitted string, w int) text.Safe {
 	// Each list has its longest form first.
 	scope := []text.Safe{""}
@@ -443,7 +437,8 @@ func (v *View) visibleLocks() (locks []*inspect.Lock) {
 	return locks
 }
 
-// nearRows are those whose names must differ. They reach beyond the screen, so that scrolling seldom changes a name.
+// nearRows returns the visible rows and some above and below them. Names are shortened so that they stay distinct among
+// these rows, and scrolling therefore seldom changes a name.
 func (v *View) nearRows() []row {
 	const beyond = 30
 	from, to := v.Window()

@@ -17,8 +17,7 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// emptyLines says why the list of locks has no row, in at most h lines: what was
-// looked for and not found, or what keeps us from looking, and what to try.
+// emptyLines explains in at most h lines why the table has no row, and what to try.
 func (v *View) emptyLines(sc *screen.Context, w, h int) []string {
 	p := sc.NewPage(w - 4)
 	t := sc.Target()
@@ -74,7 +73,7 @@ func (v *View) emptyLines(sc *screen.Context, w, h int) []string {
 	return out
 }
 
-// putMissingLeadersFirst stands in for the panel, which an empty list lacks.
+// putMissingLeadersFirst reports missing leaders at the top of the page, since an empty table has no panel to do so.
 func putMissingLeadersFirst(sc *screen.Context, p *draw.Page) {
 	missing := words.MissingLeaders(sc.Snap)
 	if len(missing) == 0 {
@@ -93,7 +92,8 @@ func putMissingLeadersFirst(sc *screen.Context, p *draw.Page) {
 	p.Add(here...)
 }
 
-// noMatch is for a filter that no lock passes. That must not read as "no client waits" if waiters cannot be seen.
+// noMatch explains that no lock passes the filter. If the filter asks for waiters and dlock cannot see them, the text
+// must not suggest that no client waits.
 func (v *View) noMatch(sc *screen.Context, p *draw.Page) {
 	mistake := v.Filter.Unknown(sc.Target().Nodes)
 	rest, found := filter.WithoutPresets(v.Filter.Source, "waiting")
@@ -107,13 +107,14 @@ func (v *View) noMatch(sc *screen.Context, p *draw.Page) {
 	p.Text(sc.Plain, "Press "+fn.OnlyIf(sc.CanSample, "o to trace the waiters, or ")+"esc to clear the filter.")
 }
 
-// allEnded reports whether the list is empty only between two holds, so that the screen keeps its layout.
+// allEnded reports whether the table is empty only because its locks are between two holds. The screen then keeps its
+// layout.
 func (v *View) allEnded(sc *screen.Context) bool {
 	expectsLocks := len(v.Matching) > 0 || v.Narrator != nil && sc.Snap.Scan.Passes > 0
 	return v.Filter.Empty() && expectsLocks && !sc.MayMissLocks()
 }
 
-// nothingFound is for nodes that answer and have no lock.
+// nothingFound explains that the nodes are reachable and have no lock.
 func (v *View) nothingFound(sc *screen.Context, p *draw.Page) {
 	s := sc.Snap.Scan
 	t := sc.Target()
@@ -202,8 +203,7 @@ func (v *View) tips(sc *screen.Context) []text.Safe {
 	return append(out, "recent changes: press r to refresh")
 }
 
-// unreached is for nodes that cannot be whyCase: at which stage it fails on each,
-// and when it is tried again.
+// unreached explains that nodes cannot be read. It shows each node's error, and when dlock tries again.
 func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 	t := sc.Target()
 	st := sc.Strong
@@ -283,7 +283,7 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 	}
 }
 
-// stageAdvice is what to look at, given the stage at which a connection failed.
+// stageAdvice says what to check, given the stage at which a connection failed, such as DNS or TLS.
 func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 	message := strings.ToLower(n.Error)
 	has := func(words ...string) bool {
@@ -294,7 +294,7 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 		return fn.OnlyIf(words.Remedy(t, n) != "", "Rejected: "+words.Remedy(t, n)+".")
 	case n.RepliesLate:
 		return "The server is slow or hung. To wait longer for its replies, start dlock with --timeout 5s."
-	case has("server name"): // of a certificate; it has resolved
+	case has("server name"): // a certificate error, which the next case would take for one of DNS
 		return "TLS: the certificate is for another hostname. Connect by that name, or set it with --sni."
 	case has("no such host", "name", "lookup", "resolve"):
 		return "DNS: check that the hostname is correct and resolves on this machine."
@@ -344,7 +344,8 @@ func newLocksNote(sc *screen.Context) text.Safe {
 	return "Newer locks may be missing: " + words.ScanAge(p, sc.Now) + "."
 }
 
-// searched is a snapshot's scan, which is no search among keys where a store lists its locks.
+// searched returns the progress of a snapshot's scan. Stores other than Redis list their locks directly, so a pattern
+// for all keys is dropped there.
 func searched(s *inspect.Snapshot) inspect.Progress {
 	scan := s.Scan
 	if !s.Target.OnRedis() && words.AllKeys(scan) {
@@ -353,7 +354,7 @@ func searched(s *inspect.Snapshot) inspect.Progress {
 	return scan
 }
 
-// nothingInStore is for a store that answers and has no lock.
+// nothingInStore explains that a store other than Redis is reachable and has no lock.
 func nothingInStore(sc *screen.Context, p *draw.Page) {
 	t := sc.Target()
 	match := searched(sc.Snap).Match

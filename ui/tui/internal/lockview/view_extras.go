@@ -11,9 +11,9 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// Extras are what the owner of a [View] adds to it. The zero value adds nothing.
+// Extras are what the demo adds to a [View]. The zero value adds nothing.
 type Extras struct {
-	// Narrator has the panel and the lanes, unless it is nil.
+	// Narrator supplies the panel and the lanes, unless it is nil.
 	Narrator screen.Narrator
 	// QueuesFirst gives room to WAITERS and to the TTL's bar before AGE, and before long names of holders.
 	QueuesFirst bool
@@ -44,7 +44,7 @@ func (r row) lockKey() string {
 	return r.lock.ID.Key
 }
 
-// The locks that a narrator names always have a row. A snapshot lists only those that a node has stored lately.
+// narratedKeys returns the locks that the narrator wants to have a row at all times.
 
 func (v *View) narratedKeys() []string {
 	if v.Narrator == nil {
@@ -53,8 +53,8 @@ func (v *View) narratedKeys() []string {
 	return v.Narrator.Keys()
 }
 
-// WithNarratedLocks returns the snapshot with the narrator's locks that no reachable node stores. They are free,
-// or unknown without a quorum.
+// WithNarratedLocks adds those of the narrator's locks that the snapshot lacks because no reachable node stores them.
+// They are shown as free, or as unknown without a quorum.
 func (v *View) WithNarratedLocks(s inspect.Snapshot) inspect.Snapshot {
 	keys := v.narratedKeys()
 	lacksQuorum := words.QuorumLost(s.Target)
@@ -77,7 +77,7 @@ func (v *View) WithNarratedLocks(s inspect.Snapshot) inspect.Snapshot {
 	return s
 }
 
-// unstoredLock is what the nodes reply for a key that none of the reachable ones has.
+// unstoredLock makes up the lock for a key that no reachable node stores.
 func unstoredLock(key string, t inspect.Target) *inspect.Lock {
 	l := &inspect.Lock{
 		ID:    inspect.ID{DB: t.DB, Key: key},

@@ -9,7 +9,7 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// CompareRows orders two locks as the table does.
+// CompareRows compares row i of this view with row j of another deployment's view, in the order of the table.
 func (v *View) CompareRows(i int, other screen.Mergeable, j int) int {
 	o := other.(*View)
 	if c := comparePlaces(v.placeOf(i), o.placeOf(j)); c != 0 && v.bySeverity() {
@@ -36,7 +36,8 @@ func (v *View) RenderMerged(sc *screen.Context, m *screen.MergedRows) []string {
 	})
 }
 
-// mergedScan is what the scans of all deployments have in common, and what they leave out together.
+// mergedScan combines the scans of all deployments. It keeps the patterns only if they agree, and adds up the keys that
+// were left out.
 func mergedScan(m *screen.MergedRows) inspect.Progress {
 	all := inspect.Progress{Match: m.Contexts[m.Focus].Snap.Scan.Match}
 	for _, sc := range m.Contexts {
@@ -68,7 +69,7 @@ func (v *View) mergedColumns(sc *screen.Context, m *screen.MergedRows) (*draw.Ta
 		t := screen.MergedTable(sc, m, (*View).rowAt, func(own *screen.Context) []draw.Column[row] {
 			return lockColumns(own, left, omitted, seen)
 		})
-		// Deployments have different nodes, so the votes are not named.
+		// Deployments have different nodes, so the title of VOTES has no node names.
 		return fitLocks(sc, t, w, want, len(optional), seen, v.By, screen.VoteColumn{})
 	})
 }

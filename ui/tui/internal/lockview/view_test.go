@@ -34,7 +34,7 @@ func TestPanelCountsVeryManyHolders(t *testing.T) {
 	tuitest.LineWith(t, panelOf(sc, &l).boxed(sc, sc.Layout.Width, sc.Layout.Below), "holders   worker-0 and 2999 more")
 }
 
-// Owners share a cell fairly, and it never says fewer than there are.
+// Holders share a cell fairly, and the cell never understates their number.
 func TestOwnersInACell(t *testing.T) {
 	k := tuitest.PlainStyles()
 	lock := func(state inspect.State, names ...string) *inspect.Lock {
@@ -81,7 +81,7 @@ func TestOwnersFitTheirCell(t *testing.T) {
 	})
 }
 
-// Advice says nothing to those who do not know what it is about.
+// The panel gives no advice without the reason for it.
 func TestPanelHasNoAdviceWithoutItsReason(t *testing.T) {
 	for _, severity := range []inspect.Severity{inspect.Medium, inspect.Low} {
 		for _, size := range [][2]int{{120, 36}, {100, 30}, {80, 24}, {60, 16}} {

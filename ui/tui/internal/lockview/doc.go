@@ -1,0 +1,30 @@
+// Package lockview is the table of locks, with the panel about the selected row.
+//
+// Start with [Arrangement.Arrange], which turns a snapshot into rows and can run outside the event loop.
+// [View.SetRows] takes the result, and [View.Render] draws it. Many rules here only keep rows and columns from moving
+// with each refresh.
+//
+// # Files
+//
+// The name of a file begins with its topic:
+//
+//   - view: the [View] and its screen, also for an empty table, several deployments and the demo's extras.
+//   - order: filtering and sorting. order_default.go has the order by severity, and order_problems.go takes its
+//     problems and suspects from package diagnosis.
+//   - groups: which locks share one row, and what that row counts.
+//   - rows: the rows of free locks, missing leaders and locks without a quorum, and those that fill free lines.
+//   - columns: the columns and their cells. columns_fit.go decides which of them have room.
+//   - panel: the text below or beside the table, about the selected row or the whole deployment.
+//   - lanes: the timelines of recent holds, below the last row.
+//
+// A test that spans files begins with scenario.
+//
+// # Terms
+//
+//   - A group is the keys that differ only in IDs, such as order:*. It is folded if its healthy locks share one row.
+//   - A case is a lock that dlock why would list, as a problem or as a suspect.
+//   - A quiet suspect is a long hold without another sign of trouble, such as that of a leader.
+//   - A quiet group has many long-lived keys that may well be data. Its row comes last.
+//   - A spare row shows a lock of a folded or quiet group in a line that would otherwise be empty.
+//   - The narrator is the demo, which supplies its own panel and lanes.
+package lockview
