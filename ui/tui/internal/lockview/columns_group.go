@@ -1,0 +1,69 @@
+package lockview
+
+import (
+	"dlock/inspect"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+)
+
+// The cells of a group's row.
+
+// perMinute converts a rate. It rounds down, since the rate is shown as a lower bound.
+func perMinute(perSecond float64) int { return int(perSecond * 60) }
+
+// hasOnlyPossibleLocks reports whether all keys of the row may be data.
+func (g *GroupRow) hasOnlyPossibleLocks() bool { return g.held == 0 && g.possible > 0 }
+
+// stateNote returns the note after the badge, or "".
+func (g *GroupRow) stateNote() text.Safe {
+	return fn.OnlyIf(g.muted > 0, "muted")
+}
+
+func (g *GroupRow) nameStyle(sc *screen.Context) draw.Style {
+	switch {
+	case g.problem.Value.Problem():
+		return sc.Strong
+	case g.hasOnlyPossibleLocks():
+		return sc.Dim
+	}
+	return sc.Plain
+}
+
+// groupSize says how many locks the row of a group stands for, and whether that number is rising.
+func groupSize(sc *screen.Context, g *GroupRow, w int) (draw.Style, text.Safe) {
+	st := sc.Plain
+	if g.held == 0 {
+		st = sc.Dim
+	}
+	size := words.Plural(g.held, "lock", "locks")
+	switch {
+	case words.QuorumLost(sc.Target()) && !g.problem.Known:
+		return sc.Dim, "?"
+	case g.hasOnlyPossibleLocks():
+		return sc.Dim, screen.FirstWithin(w, words.PossibleLocks(g.possible), text.Count(g.possible)+" possible")
+	case g.activity.growth() > 0:
+		st = sc.Strong
+		size = sc.Glyph.More + size
+	}
+	return st, screen.FirstWithin(w, size+g.afterSize(sc), size)
+}
+
+// afterSize returns the one fact that follows the number of locks, or "". Polling misses short holds, so a rate is a
+// lower bound.
+func (g *GroupRow) afterSize(sc *screen.Context) text.Safe {
+	rate := perMinute(g.activity.acquisitions())
+	switch {
+	case g.suspects > 0:
+		return " + " + text.Count(g.suspects) + " " + suspectNote
+	case g.isQuiet && g.possible > 0: // possible locks may be nearly all of its keys
+		return " + " + text.Count(g.possible) + " possible"
+	case g.isQuiet && g.longHeld > 0: // the screen's header counts long holds too
+		return ", " + text.Count(g.longHeld) + " " + words.StatusWord(inspect.Status{Name: inspect.StatusLongHeld})
+	case rate > 0:
+		return ", " + sc.Glyph.AtLeast + text.Count(rate) + "/min"
+	}
+	return ""
+}

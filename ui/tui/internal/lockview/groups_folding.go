@@ -1,0 +1,127 @@
+package lockview
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/internal/words"
+)
+
+// Folding says which locks share the row of their group.
+type Folding uint8
+
+const (
+	// FoldUnreadable is the default. It folds groups whose holds are too short to read, and the surplus of many rows
+	// with the same problem. Other locks keep their rows, since a group's row has no holder, TTL or votes.
+	FoldUnreadable Folding = iota
+	FoldAll
+	FoldNone
+	numFoldings
+)
+
+// Next is the folding after one more key press.
+func (f Folding) Next() Folding { return (f + 1) % numFoldings }
+
+const (
+	// leastSaved is how many rows the folding of a group's problems must save.
+	leastSaved = 3
+	// shortHold is the usual hold time below which a group is folded.
+	shortHold = 15 * time.Second
+)
+
+// hasShortHolds reports whether the rows of a foldable group's locks would come and go too fast to be read.
+func (g *group) hasShortHolds(hasQuorum bool) bool {
+	stats := g.row.stats
+	if stats == nil || stats.Holds() < fewKeys {
+		return false
+	}
+	// The statistics cover only holds that have ended, so a few manual releases could make a group of long holds look
+	// short. Its locks must therefore also be replaced quickly. That test is skipped without a quorum, when no lock can
+	// be acquired.
+	if hasQuorum && !g.activity.replacesLocksWithin(2*shortHold) {
+		return false
+	}
+	if stats.Expired > stats.Released {
+		return stats.TTL > 0 && stats.TTL < shortHold
+	}
+	return stats.P50 < shortHold
+}
+
+// chooseFolded decides what is folded of each foldable group, and returns the rows for the healthy locks.
+func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupRow) {
+	hasQuorum := !words.QuorumLost(o.Snap.Target)
+	needed := 0
+	for _, g := range f.groups {
+		needed += g.live
+		if g.isQuiet {
+			needed -= g.longLived
+		}
+	}
+	for _, g := range foldable {
+		if g.hasShortHolds(hasQuorum) {
+			g.shortAt = f.at
+		}
+		saved := g.live - g.held - fewKeys - 1
+		if needed > o.room && saved >= leastSaved {
+			g.crowdedAt = f.at
+		} else if o.room != f.room {
+			g.crowdedAt = time.Time{}
+		}
+
+		g.decideQuiet(f.isRecent(g.shortAt))
+		wantsOneRow := o.folding == FoldAll || f.isRecent(g.shortAt)
+		g.folded = wantsOneRow && !g.isQuiet // a quiet group's row comes last, and must not hide a lock in use
+		g.foldsProblems = wantsOneRow || f.isRecent(g.crowdedAt)
+		if g.folded || g.isQuiet {
+			rows = append(rows, g.row)
+		}
+	}
+	f.room = o.room
+	slices.SortFunc(rows, compareGroups)
+	return rows
+}
+
+// isRecent reports whether t is within [keepsRowFor]. Decisions outlast their reason by that long, so that rows do not
+// come and go.
+func (f *folder) isRecent(t time.Time) bool { return !t.IsZero() && f.at.Sub(t) <= keepsRowFor }
+
+// isFolded reports whether a lock may be counted in a row of its group.
+func (m *member) isFolded() bool { return m.group.folded || m.problem && m.group.foldsProblems }
+
+// unfoldedRow returns the row that the group would have if it were folded. It is nil if the group already has a row, or
+// is too small to be folded.
+func (g *group) unfoldedRow() *GroupRow {
+	if g.folded || g.isQuiet {
+		return nil
+	}
+	return g.row
+}
+
+// unfoldedRows returns each group's [group.unfoldedRow], by pattern.
+func unfoldedRows(foldable []*group) map[string]*GroupRow {
+	rows := make(map[string]*GroupRow)
+	for _, g := range foldable {
+		rows[g.pattern] = g.unfoldedRow()
+	}
+	return rows
+}
+
+// unfoldedRowOf is the row that would stand for a healthy lock if its group were folded, or nil.
+func (v *View) unfoldedRowOf(l *inspect.Lock) *GroupRow {
+	row := v.unfolded[v.patternOf(l)]
+	if hasProblem(l.Status()) || !l.Sure() || v.cases[l.ID].standsOutOf(row) {
+		return nil
+	}
+	return row
+}
+
+// patternOf names the group of a lock.
+func (v *View) patternOf(l *inspect.Lock) string {
+	wider := v.Folds.Of(l.ID.Key)
+	if wider != nil {
+		return wider.Pattern
+	}
+	return dialect.GroupOf(l.ID.Key)
+}

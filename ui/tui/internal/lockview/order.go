@@ -1,0 +1,203 @@
+package lockview
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/filter"
+	"dlock/ui/tui/internal/lockinfo"
+)
+
+// Arrangement has everything that filtering and sorting a snapshot depends on, so that the work can run outside the
+// event loop.
+type Arrangement struct {
+	Snap    inspect.Snapshot
+	filter  filter.Filter
+	by      Order
+	reverse bool
+	folding Folding
+	// room is the number of rows that the screen has for this list.
+	room int
+	// folds says that groups may get one row, and that free locks keep their rows. listsEnded says that every ended
+	// lock gets a row.
+	folds, listsEnded bool
+	isScrolled        bool
+	selected          inspect.ID
+	queues            map[inspect.ID]lockinfo.Queue
+	// narrated are the keys that always have a row.
+	narrated []string
+	// before is the order that the present rows must keep. It is nil if they may move.
+	before []inspect.ID
+	sorter *sorter
+}
+
+// listing is the rows of the table, with what was found out while they were chosen. A row is the index of a lock in the
+// snapshot, or -1-n for groups[n].
+type listing struct {
+	rows       []int
+	ids        []inspect.ID
+	groups     []*GroupRow
+	naming     inspect.Groups  // see View.Folds
+	matching   []int           // the locks that pass the filter, also those without a row
+	quiet      map[string]bool // the patterns of the quiet groups
+	stuckRows  []int           // see [folder.stuckRows]
+	cases      cases
+	worst      worstProblem
+	unassessed int                      // locks left out by [mostAssessed]
+	arrivals   map[inspect.ID]time.Time // see [folder.inSections]
+	seats      seatNumbers              // see [folder.seat]
+	// unfolded has, by pattern, the rows that groups would have if they were folded.
+	unfolded map[string]*GroupRow
+}
+
+// Arranged is the result of an Arrangement. Counts is about all locks.
+type Arranged struct {
+	Arrangement
+	listing
+	Counts lockinfo.Counts
+	Lost   words.Loss
+
+	// calm says that the summary has no warning.
+	calm bool
+}
+
+// Arrangement prepares the sorting of a snapshot's locks. With keep, the rows that are shown keep their order.
+func (v *View) Arrangement(s inspect.Snapshot, keep bool) Arrangement {
+	if v.sorter == nil {
+		v.sorter = new(sorter)
+	}
+	o := Arrangement{
+		Snap:    s,
+		filter:  v.Filter.ForSnapshot(&s),
+		by:      v.By,
+		reverse: v.Reverse,
+		folding: v.Folding,
+		queues:  v.counts.Queues,
+		sorter:  v.sorter,
+	}
+	_, height := v.Place()
+	o.room = height / (1 + v.OtherLists)
+	o.folds = v.folds()
+	o.narrated = v.narratedKeys()
+	o.listsEnded = v.Filter.NamesState()
+	o.isScrolled = v.Offset > 0
+	if !v.NothingChosen() && !v.CursorElsewhere {
+		o.selected, _ = v.Selected()
+	}
+	if keep && len(v.IDs) > 0 {
+		o.before = v.IDs
+	}
+	return o
+}
+
+// CursorJustMoved reports that rows must not move yet, since the user may be about to press a key for the selected one.
+func (v *View) CursorJustMoved(now time.Time) bool { return now.Sub(v.MovedAt) < cursorRest }
+
+// Outdated reports whether the filter or the order has changed since the rows were arranged.
+func (v *View) Outdated(r Arranged) bool {
+	orderChanged := r.by != v.By || r.reverse != v.Reverse
+	return r.filter.Source != v.Filter.Source || orderChanged || r.folding != v.Folding
+}
+
+// folds reports whether groups are folded. They are not under a filter or another sort order, since the user then looks
+// for single locks.
+func (v *View) folds() bool {
+	return v.Folding != FoldNone && v.Filter.Empty() && v.bySeverity()
+}
+
+func (v *View) bySeverity() bool { return v.By == ByTrouble && !v.Reverse }
+
+// Arrange filters, counts and sorts. It may run outside the event loop.
+func (o Arrangement) Arrange() Arranged {
+	o.Snap.Locks = withoutUnverifiedFree(&o.Snap)
+	r := Arranged{Arrangement: o, Lost: words.LossOf(&o.Snap)}
+	r.listing, r.Counts = o.sorter.arrange(o)
+	r.calm = isCalm(words.Briefing{Snapshot: &o.Snap, Now: o.Snap.At}.OfAll(r.Counts.Census, r.Lost))
+	return r
+}
+
+// SetRows shows the result of an [Arrangement]. If the selected lock has ended, its row stays under the cursor until
+// the cursor moves. Otherwise it would take the cursor along to the end of the list.
+func (v *View) SetRows(r Arranged) {
+	locks := r.Snap.Locks
+	rows := r.rows
+	ids := r.ids
+	ended := v.Cursor < len(v.Rows) && v.LockAt(v.Cursor) != nil && words.IsOver(v.LockAt(v.Cursor))
+	if len(r.groups) > len(v.groups) { // the keys of a folded group no longer need room
+		v.measuredAt = time.Time{}
+	}
+	if v.at.Before(v.WorkloadBegan) { // nor do the rows of the earlier workload
+		v.measuredAt = time.Time{}
+		v.mostRows = highWater{}
+	}
+
+	v.locks = locks
+	v.counts = r.Counts
+	v.groups = r.groups
+	v.Matching = r.matching
+	v.Folds = r.naming
+	v.quiet = r.quiet
+	v.unfolded = r.unfolded
+	v.cases = r.cases
+	v.worst = r.worst
+	v.stuckRows = r.stuckRows
+	v.unassessed = r.unassessed
+	v.at = r.Snap.At
+	v.calm = r.calm
+	v.arrivals = r.arrivals
+	v.seats = r.seats
+	v.mostRows.update(len(rows), listShape{r.filter.Source, r.room, len(r.groups)}, r.Snap.At)
+	defer v.updateContent()
+	if v.measured == nil {
+		defer v.Measure()
+	}
+
+	left := slices.IndexFunc(rows, func(row int) bool { return v.Opened != "" && row < 0 && r.groups[-1-row].Filter() == v.Opened })
+	if left >= 0 && v.Filter.Empty() { // the user has left the opened group, so its row is selected
+		v.Rows = rows
+		v.Opened = ""
+		v.MovedAt = r.Snap.At
+		v.Set(ids)
+		v.SelectID(ids[left])
+		return
+	}
+	if v.Resorted {
+		v.Resorted = false
+		v.Rows = rows
+		v.IDs = ids
+		v.Navigate(draw.Top)
+		return
+	}
+
+	id, _ := v.Selected()
+	to := v.Cursor
+	from := slices.Index(ids, id)
+	endedRowLeft := from < 0 && ended
+	if endedRowLeft && r.before == nil && !v.CursorElsewhere {
+		v.MovedAt = time.Time{} // drop the selection, or it would wander from one short lock to the next
+	}
+	chosenRowFell := from > to && !v.NothingChosen() && !v.CursorElsewhere
+	if chosenRowFell && rows[from] >= 0 && locks[rows[from]].State == inspect.Expired {
+		row := rows[from]
+		// The sorter keeps both slices, so they must not change.
+		rows = slices.Clone(rows)
+		ids = slices.Clone(ids)
+		copy(rows[to+1:from+1], rows[to:from])
+		copy(ids[to+1:from+1], ids[to:from])
+		rows[to] = row
+		ids[to] = id
+	}
+
+	v.Rows = rows
+	if v.NothingChosen() { // this saves Set the search for the selected row
+		v.IDs = nil
+	}
+	v.Set(ids)
+	if v.NothingChosen() || v.MovedAt.IsZero() && v.Offset > 0 {
+		// The user has not selected this row, and following it would hide the worst ones.
+		v.Navigate(draw.Top)
+	}
+}

@@ -1,0 +1,160 @@
+package lockview
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/words"
+)
+
+// mostAssessed bounds the locks that are assessed for each snapshot. It applies separately to the wanted locks of each
+// status, to the [notable] locks of each status, and to the rest. With one bound for all, a large leak would push other
+// problems down the list.
+const mostAssessed = 1000
+
+// rankedCase is a problem or a suspect of dlock why, or a lock that has stopped being one but keeps its place.
+type rankedCase struct {
+	diagnosis.Case
+	rank caseRank
+	// rankedAt is when the lock last had the severity of its rank. wantedAt is when clients last wanted the lock.
+	rankedAt, wantedAt time.Time
+	// current is false for a lock that only keeps its place. Its Case is then outdated.
+	current bool
+}
+
+// isSuspect reports whether c, which may be nil, is a suspect that looks like neither a leader nor a long job.
+func (c *rankedCase) isSuspect() bool { return c != nil && c.current && c.Suspicion < diagnosis.Quiet }
+
+// isQuiet reports whether c is a suspect that may well be a leader or a long job.
+func (c *rankedCase) isQuiet() bool {
+	return c.Class() != diagnosis.Problem && c.Suspicion >= diagnosis.Quiet
+}
+
+// cases has the problems and suspects of a list. It is replaced for each snapshot, and never changed.
+type cases map[inspect.ID]*rankedCase
+
+// CaseOf returns a lock's case from the survey of the shown snapshot. That case has facts that the lock alone lacks,
+// such as the size of its leak.
+func (v *View) CaseOf(l *inspect.Lock) (c diagnosis.Case, listed bool) {
+	ranked := v.cases[l.ID]
+	if ranked == nil || !ranked.current {
+		return c, false
+	}
+	return ranked.Case, true
+}
+
+// assess finds the cases of a snapshot. selected is the index of the lock that the user has chosen, or -1.
+func (f *folder) assess(s *inspect.Snapshot, selected int) {
+	before := f.cases
+	indexes, omitted := f.candidates(s.Locks, selected)
+	f.unassessed = len(s.Locks) - len(indexes)
+	f.cases = surveyOf(*s, indexes, omitted)
+	f.leads = f.leads.after(f.cases)
+	f.ranked = nil
+	for _, i := range indexes {
+		l := s.Locks[i]
+		c := f.cases[l.ID]
+		old := before[l.ID]
+		if c != nil {
+			c.rankListed(old, f.leads)
+			c.updateWantedAt(old, s.At)
+		}
+		c = old.keepingPlace(c, l, s.At, selected >= 0)
+		if c != nil {
+			f.cases[l.ID] = c
+			f.ranked = append(f.ranked, i)
+			f.members.Values[i].isCase = true
+			f.members.Values[i].isSuspect = c.isSuspect()
+		}
+	}
+
+	slices.SortFunc(f.ranked, func(i, j int) int {
+		return compareCases(f.cases[s.Locks[i].ID], f.cases[s.Locks[j].ID])
+	})
+}
+
+// candidates returns the indexes of the locks to assess, and the problems that [mostAssessed] leaves out. It also
+// resets isCase and isSuspect of every member.
+func (f *folder) candidates(locks []*inspect.Lock, selected int) (indexes []int, omitted []*inspect.Lock) {
+	wanted := make([]int, len(inspect.Statuses()))
+	notable := make([]int, len(wanted))
+	others := 0
+	members := f.members.Values
+	for i := range members {
+		m := &members[i]
+		count := &others
+		m.isCase = false
+		m.isSuspect = false
+		switch {
+		case i == selected:
+			indexes = append(indexes, i)
+			continue
+		case m.wanted:
+			count = &wanted[m.statusRank]
+		case m.notable:
+			count = &notable[m.statusRank]
+		case len(members) > mostAssessed && len(m.group.keys) > handful:
+			continue
+		}
+		if *count < mostAssessed {
+			*count++
+			indexes = append(indexes, i)
+		} else if m.problem {
+			omitted = append(omitted, locks[i])
+		}
+	}
+	return indexes, omitted
+}
+
+// surveyOf returns the cases that dlock why would list for the locks at indexes. It omits young holds, since healthy
+// jobs would otherwise move to the top and back.
+func surveyOf(s inspect.Snapshot, indexes []int, omitted []*inspect.Lock) cases {
+	all := s.Locks
+	s.Locks = make([]*inspect.Lock, len(indexes))
+	for n, i := range indexes {
+		s.Locks[n] = all[i]
+	}
+	assess := func(l *inspect.Lock) inspect.Assessment {
+		a := s.Assess(l)
+		a.Status = lockdesc.StatusOf(l)
+		return a
+	}
+	// The run counts as traced, so that unknown waiters alone make no lock a suspect. The summary reports those
+	// instead.
+	survey := diagnosis.NewSurvey(s, diagnosis.Run{Began: s.At, Traced: time.Second, OfLiveView: true}, assess)
+	survey.CountInLeaks(omitted)
+
+	listed := make(cases)
+	for _, c := range slices.Concat(survey.Problems, survey.Suspects) {
+		// Without a quorum, a survey lists an unknown lock only while two clients try to acquire it, so its row would
+		// jump.
+		isInOutage := c.Status.Name == inspect.StatusUnknown && words.QuorumLost(s.Target)
+		if c.Suspicion == diagnosis.Young || isInOutage {
+			continue
+		}
+		isOnlyAwaited := c.Suspicion == diagnosis.Wanted && !c.OutlastsSimilar && c.SoleWinner == ""
+		if isOnlyAwaited && hasOwnWatchdog(c) { // it must not look like the lock of a dead holder
+			c.Suspicion = diagnosis.Renewing
+		}
+		listed[c.Lock.ID] = &rankedCase{Case: *c, rankedAt: s.At, current: true}
+	}
+	return listed
+}
+
+// hasOwnWatchdog reports whether dlock renews the lock on time, which it does only while the holder's process runs.
+func hasOwnWatchdog(c *diagnosis.Case) bool {
+	return c.Lock.Library == dialect.Dlock && c.Holder.Renews()
+}
+
+// updateWantedAt sets when clients last wanted the lock. old is nil for a new case.
+func (c *rankedCase) updateWantedAt(old *rankedCase, now time.Time) {
+	if c.Demand.Any() {
+		c.wantedAt = now
+	} else if old != nil {
+		c.wantedAt = old.wantedAt
+	}
+}

@@ -1,0 +1,58 @@
+package lockview
+
+import (
+	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+)
+
+// The shortcuts that the panel offers. They are in its border, where even the smallest panel has room for them.
+
+const keyGap = "   "
+
+func lockKeys(sc *screen.Context, l *inspect.Lock) text.Safe {
+	traces := sc.Briefing().Samples && traceWouldSettle(l)
+	mutes := screen.CanBeMuted(l)
+	clearKey := text.Safe("c: clear")
+	if sc.KeyIsTaken("c") {
+		clearKey = ":dismiss"
+	}
+	return words.Join(keyGap,
+		fn.OnlyIf(traces, "o: trace"), fn.OnlyIf(mutes, "I: mute"), fn.OnlyIf(needsClearing(l), clearKey), "enter: details")
+}
+
+// needsClearing reports whether a lock is free but still has a problem. Its row stays until the problem ends or the
+// user clears it.
+func needsClearing(l *inspect.Lock) bool { return hasEnded(l) && l.Status().Problem() }
+
+// clearingStep says how to clear the row of a lock that [needsClearing], and is "" for any other lock.
+func clearingStep(sc *screen.Context, l *inspect.Lock) text.Safe {
+	switch {
+	case !needsClearing(l):
+		return ""
+	case sc.KeyIsTaken("c"):
+		return "Type :dismiss to clear this row."
+	}
+	return "Press c to clear this row."
+}
+
+// groupKeys offers a trace for any group, since polling misses its short holds.
+func groupKeys(sc *screen.Context, g *GroupRow) text.Safe {
+	mutes := g.first != nil && screen.CanBeMuted(g.first)
+	return words.Join(keyGap, fn.OnlyIf(sc.Briefing().Samples, "o: trace"), fn.OnlyIf(mutes, "I: mute"), "enter: open")
+}
+
+// traceWouldSettle reports whether polling has left a doubt about a lock's holders or waiters.
+func traceWouldSettle(l *inspect.Lock) bool {
+	if l.Heard != nil || !l.OnRedis() {
+		return false
+	}
+	s := lockdesc.StatusOf(l)
+	suspected := s.Unconfirmed && s.Name != inspect.StatusLost // a trace cannot see an eviction
+	stuck := l.Overdue() || l.HoldStatus().Name == inspect.StatusLongHeld || s.Name == inspect.StatusNoExpiry
+	mayHaveWaiters := l.LikelyAwaited() || stuck && !l.Waiters.Known
+	return suspected || mayHaveWaiters
+}

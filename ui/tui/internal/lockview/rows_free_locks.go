@@ -1,0 +1,145 @@
+package lockview
+
+import (
+	"cmp"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/fn"
+)
+
+// A lock keeps its row between two holds. Otherwise all rows below it would move up and down with each hold.
+
+// mostFreeRows bounds the rows of free locks, since names that are used only once would bury the held locks.
+const mostFreeRows = 24
+
+// WithFreeLocks adds to a snapshot the free locks that still have a row, but ended too long ago for the snapshot to
+// list them.
+func (v *View) WithFreeLocks(s inspect.Snapshot) inspect.Snapshot {
+	passed := s.At.Sub(v.at)
+	mayHaveMissedHolds := passed < 0 || passed > max(betweenHolds, 2*s.Interval) || words.QuorumLost(s.Target)
+	if mayHaveMissedHolds || !v.folds() {
+		return s
+	}
+
+	free := make(map[inspect.ID]*inspect.Lock)
+	for _, l := range v.FreeLocks() {
+		// Only a scan finds the next hold of a lock with several keys.
+		mayBeHeld := len(dialect.Parts(l.ID.Key)) > 0 && !s.Scan.AsOf.IsZero()
+		end := lockdesc.LastHold(l).End
+		isRecent := s.At.Sub(end) < keepsRowFor && !end.Before(v.WorkloadBegan)
+		if !mayBeHeld && l.ID.DB == s.Target.DB && isRecent {
+			free[l.ID] = l
+		}
+	}
+	for i := 0; i < len(s.Locks) && len(free) > 0; i++ {
+		delete(free, s.Locks[i].ID)
+	}
+
+	s.Locks = slices.Clip(s.Locks) // so that the first insertion copies them
+	for _, l := range free {
+		kept := withoutDemand(*l)
+		updateNodes(kept, s.Target.Nodes)
+		at, _ := slices.BinarySearchFunc(s.Locks, kept, inspect.CompareLocks)
+		s.Locks = slices.Insert(s.Locks, at, kept)
+	}
+	return s
+}
+
+// FreeLocks returns the ended locks whose rows may stay. The caller must have their keys polled, or a new hold would go
+// unseen.
+func (v *View) FreeLocks() (free []*inspect.Lock) {
+	for _, r := range v.nearRows() {
+		if r.lock != nil && (ended(r.lock) || isFreeAfterOverlap(r.lock)) {
+			free = append(free, r.lock)
+		}
+	}
+	return free
+}
+
+// isFreeAfterOverlap reports whether a free lock has had two holders. Only a trace sees that problem, so snapshots do
+// not keep listing the lock.
+func isFreeAfterOverlap(l *inspect.Lock) bool {
+	return l.State == inspect.Expired && l.Status() == inspect.Status{Name: inspect.StatusTwoHolders}
+}
+
+// withoutDemand returns a copy of a lock that snapshots no longer list, without its outdated waiters and findings. Its
+// history and the bugs of its clients stay true, and are kept.
+func withoutDemand(l inspect.Lock) *inspect.Lock {
+	l.Heard = nil
+	l.Waiters = inspect.Maybe[int]{}
+	l.WaiterList = nil
+	l.Refused = 0
+	l.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f inspect.Finding) bool {
+		return !evidence.KindOf(f.ID).Is(evidence.LockBug)
+	})
+	return &l
+}
+
+// updateNodes updates each node's reply for a lock that snapshots no longer list. Its key is still polled, so a
+// reachable node must lack it: otherwise the lock would be listed.
+func updateNodes(l *inspect.Lock, nodes []inspect.NodeStatus) {
+	l.Copies = slices.Clone(l.Copies)
+	l.Votes.Unreachable = 0
+	for i, last := range l.Copies {
+		at := slices.IndexFunc(nodes, func(n inspect.NodeStatus) bool { return n.Name == last.Node })
+		if at < 0 {
+			continue
+		}
+		n := &nodes[at]
+		answer := answerWithoutKey(n, last.Answer)
+		if answer != last.Answer {
+			l.Copies[i] = inspect.Copy{Node: n.Name, Answer: answer, Error: n.Error, SampledAt: n.SampledAt}
+		}
+		if !n.Up() {
+			l.Votes.Unreachable++
+		}
+	}
+}
+
+func answerWithoutKey(n *inspect.NodeStatus, last inspect.Answer) inspect.Answer {
+	switch {
+	case n.State == inspect.NodeDenied:
+		return inspect.AnswerDenied
+	case !n.Up():
+		return inspect.AnswerUnreachable
+	case n.State == inspect.NodeReplica && last == inspect.AnswerReplica:
+		return last
+	case last == inspect.AnswerDenied: // an ACL may deny this key alone
+		return last
+	}
+	return inspect.AnswerFree
+}
+
+// freeRows returns the ended locks that keep their rows: first those that were held more than once, and
+// then the latest.
+func (f *folder) freeRows(s *inspect.Snapshot) (kept []int) {
+	for i := range f.members.Values {
+		m := &f.members.Values[i]
+		mayKeepRow := m.over && m.certain && !m.group.folded
+		if !mayKeepRow || s.At.Sub(lockdesc.LastHold(s.Locks[i]).End) >= keepsRowFor {
+			continue
+		}
+		if m.group.row == nil || recurs(s, s.Locks[i]) { // most keys of a large group never come back
+			kept = append(kept, i)
+		}
+	}
+
+	slices.SortStableFunc(kept, func(i, j int) int {
+		a, b := s.Locks[i], s.Locks[j]
+		return cmp.Or(fn.TrueFirst(recurs(s, a), recurs(s, b)), b.GoneAt.Compare(a.GoneAt))
+	})
+	return kept[:min(len(kept), mostFreeRows)]
+}
+
+func recurs(s *inspect.Snapshot, l *inspect.Lock) bool {
+	if l.Stats != nil && l.Stats.Holds > 1 || l.Traced != nil && len(l.Traced.Holds) > 1 {
+		return true
+	}
+	stats := s.Groups.Of(l.ID.Key)
+	return stats != nil && stats.Pattern == l.ID.Key && stats.Holds() > 1
+}
