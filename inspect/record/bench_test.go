@@ -177,6 +177,41 @@ func BenchmarkWrite(b *testing.B) {
 	}
 }
 
+// BenchmarkWriteShared measures a snapshot whose locks are those of the one before, as in a Watch of locks that
+// do not change. In "reread", one lock is new in each snapshot, and has later read times.
+func BenchmarkWriteShared(b *testing.B) {
+	for _, name := range []string{"unchanged", "reread"} {
+		b.Run(name, func(b *testing.B) {
+			s := newCrowd(10_000).look()
+			for _, l := range s.Locks {
+				l.Idle = inspect.Maybe[time.Duration]{}
+			}
+			w, err := Create(filepath.Join(b.TempDir(), "r.jsonl"), 1<<40, "test")
+			if err != nil {
+				b.Fatal(err)
+			}
+			defer w.Close()
+			add := func() {
+				s.Seq++
+				s.At = s.At.Add(time.Second)
+				if name == "reread" {
+					s.Locks = slices.Clone(s.Locks)
+					s.Locks[0] = reread(s.Locks[0], s.At)
+				}
+				if err := w.Add(s); err != nil {
+					b.Fatal(err)
+				}
+			}
+			add() // the key frame
+			add() // the first comparison
+			b.ReportAllocs()
+			for b.Loop() {
+				add()
+			}
+		})
+	}
+}
+
 // BenchmarkHour measures how an hour of a busy deployment opens, and how long
 // jumps in it take. DLOCK_HOUR names a file to keep it in. With -short it is a
 // quarter of an hour.

@@ -180,7 +180,8 @@ func endLine(f *os.File, size int64) error {
 }
 
 // Add appends a snapshot. After an error the recording is whole up to the
-// snapshot before, and nothing more should be added.
+// snapshot before, and nothing more should be added. The Writer keeps the
+// snapshot's locks, so neither they nor their list may be changed afterwards.
 func (w *Writer) Add(s inspect.Snapshot) error {
 	if err := w.isOurs(); err != nil {
 		return err
