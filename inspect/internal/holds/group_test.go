@@ -140,6 +140,22 @@ func TestSeparatingLeavesFoldedGroupsAndOthersAlone(t *testing.T) {
 	}
 }
 
+// The live view separates each pattern that has a few locks, so there can be tens of thousands.
+func BenchmarkSeparating(b *testing.B) {
+	for _, n := range []int{2500, 25_000} {
+		b.Run(strconv.Itoa(n), func(b *testing.B) {
+			var patterns []string
+			for i := range n {
+				patterns = append(patterns, "lock:tenant"+strconv.Itoa(i)+":*")
+			}
+			groups := Groups{}.Separating(patterns)
+			for b.Loop() {
+				groups.Separating(patterns)
+			}
+		})
+	}
+}
+
 func TestANameLeavesAFoldedGroupWithItsTenthHold(t *testing.T) {
 	log := new(Log)
 	log.Seed(Groups{{Pattern: "lock:user:*", Folded: true}})

@@ -26,9 +26,11 @@ func (g *Group) mayFoldInto() iter.Seq[string] {
 // Separating returns the groups with a busy one for each of the patterns, whatever was folded before. It
 // is for a caller that needs only the groups' names.
 func (gs Groups) Separating(patterns []string) Groups {
-	all := slices.DeleteFunc(slices.Clone(gs), func(g *Group) bool {
-		return !g.Folded && slices.Contains(patterns, g.Pattern)
-	})
+	isSeparated := make(map[string]bool, len(patterns))
+	for _, p := range patterns {
+		isSeparated[p] = true
+	}
+	all := slices.DeleteFunc(slices.Clone(gs), func(g *Group) bool { return !g.Folded && isSeparated[g.Pattern] })
 	for _, p := range patterns {
 		if g := gs.named(p); g == nil || !g.Folded {
 			all = append(all, &Group{Pattern: p, Endings: Endings{Unknown: minBusyHolds}})
