@@ -212,6 +212,28 @@ func BenchmarkWriteShared(b *testing.B) {
 	}
 }
 
+// BenchmarkOnly selects every tenth lock, as dlock get --from does with keys from xargs.
+func BenchmarkOnly(b *testing.B) {
+	for _, n := range []int{10_000, 100_000} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			var s inspect.Snapshot
+			var keys []string
+			for i := range n {
+				key := fmt.Sprint("lock:order:", i)
+				s.Locks = append(s.Locks, &inspect.Lock{ID: inspect.ID{Key: key}})
+				if i%10 == 0 {
+					keys = append(keys, key)
+				}
+			}
+			for b.Loop() {
+				if got := len(Only(s, keys).Locks); got != len(keys) {
+					b.Fatalf("%d locks for %d keys", got, len(keys))
+				}
+			}
+		})
+	}
+}
+
 // BenchmarkHour measures how an hour of a busy deployment opens, and how long
 // jumps in it take. DLOCK_HOUR names a file to keep it in. With -short it is a
 // quarter of an hour.

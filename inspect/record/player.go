@@ -237,7 +237,11 @@ func (p *Player) Get(_ context.Context, keys ...string) (inspect.Snapshot, error
 
 // Only leaves those locks of a snapshot that have one of the keys.
 func Only(s inspect.Snapshot, keys []string) inspect.Snapshot {
-	s.Locks = slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return !slices.Contains(keys, l.ID.Key) })
+	isWanted := make(map[string]bool, len(keys))
+	for _, key := range keys {
+		isWanted[key] = true
+	}
+	s.Locks = slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return !isWanted[l.ID.Key] })
 	return s
 }
 
