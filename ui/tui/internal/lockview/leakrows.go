@@ -17,6 +17,7 @@ func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
 		return nil
 	}
 	locks := o.Snap.Locks
+	var sizes map[*group]int
 	for _, i := range f.ranked {
 		g := f.members.Values[i].group
 		lead := f.cases[locks[i].ID]
@@ -24,10 +25,14 @@ func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
 		if !isLead || leakOfGroup(rows, g) != nil {
 			continue
 		}
-		if f.leakSize(locks, g) > handful {
+		if sizes == nil {
+			sizes = f.leakSizes(locks)
+		}
+		if sizes[g] > handful {
 			g.largeLeakAt = f.at
 		}
 		if f.isRecent(g.largeLeakAt) {
+			g.leakIndex = len(rows)
 			rows = append(rows, &GroupRow{Pattern: g.pattern, problem: inspect.Known(lead.Status), first: locks[i], firstCase: lead})
 		}
 	}
@@ -35,21 +40,22 @@ func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
 }
 
 func leakOfGroup(leaks []*GroupRow, g *group) *GroupRow {
-	i := slices.IndexFunc(leaks, func(row *GroupRow) bool { return row.Pattern == g.pattern })
-	if i < 0 {
+	if g.leakIndex >= len(leaks) || leaks[g.leakIndex].Pattern != g.pattern {
 		return nil
 	}
-	return leaks[i]
+	return leaks[g.leakIndex]
 }
 
-func (f *folder) leakSize(locks []*inspect.Lock, g *group) (n int) {
+// leakSizes counts the locks of all leaks in one pass, since hundreds of groups may leak at once.
+func (f *folder) leakSizes(locks []*inspect.Lock) map[*group]int {
+	sizes := make(map[*group]int)
 	for i := range f.members.Values {
 		m := &f.members.Values[i]
-		if m.group == g && isInLeak(locks[i], m) {
-			n++
+		if isInLeak(locks[i], m) {
+			sizes[m.group]++
 		}
 	}
-	return n
+	return sizes
 }
 
 // isInLeak reports whether a lock belongs to its group's leak. One with another problem or a known waiter needs its

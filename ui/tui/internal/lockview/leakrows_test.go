@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +21,50 @@ func TestOnlyALargeLeakIsOneRow(t *testing.T) {
 		if countDeadOrders(rows) != ownRows || ownRows == 0 && v.groupAt(0).held != leaked {
 			t.Errorf("a leak of %d: %s", leaked, rows)
 		}
+	}
+}
+
+// leakOf returns so many leaked locks of one group.
+func leakOf(group string, size int) []*inspect.Lock {
+	locks := deadOrders(size, evidence.FindingLeak)
+	for _, l := range locks {
+		l.ID.Key = strings.Replace(l.ID.Key, "order", group, 1)
+	}
+	return locks
+}
+
+func TestEachLargeLeakCountsItsOwnLocks(t *testing.T) {
+	v := new(View)
+	for second, sizes := range []map[string]int{{"cart": 12, "order": 20, "stock": 30}, {"order": 21, "stock": 31}} {
+		var locks []*inspect.Lock
+		for _, group := range []string{"cart", "order", "stock"} {
+			locks = append(locks, leakOf(group, sizes[group])...)
+		}
+		show(v, snapshotAt(second, locks...), 120, 36)
+		for group, size := range sizes {
+			isItsRow := func(g *GroupRow) bool { return g.isLargeLeak() && g.Pattern == group+":*" && g.held == size }
+			if !slices.ContainsFunc(v.groups, isItsRow) {
+				t.Errorf("second %d: no row for the %d locks of %s in %s", second, size, group, rowNames(v))
+			}
+		}
+	}
+}
+
+func BenchmarkManyLargeLeaks(b *testing.B) {
+	for _, leaks := range []int{100, 1000} {
+		b.Run(fmt.Sprint(leaks), func(b *testing.B) {
+			var locks []*inspect.Lock
+			for n := range leaks {
+				name := fmt.Sprintf("job%c%c%c", 'g'+n/100, 'g'+n/10%10, 'g'+n%10)
+				locks = append(locks, leakOf(name, 100)...)
+			}
+			s := snapshotAt(0, locks...)
+			v := new(View)
+			show(v, s, 120, 36)
+			for b.Loop() {
+				show(v, s, 120, 36)
+			}
+		})
 	}
 }
 
