@@ -94,6 +94,7 @@ func loadRows(s *inspect.Snapshot, wanted filter.Filter) []Row {
 		return !matchFinding(wanted, &r, nil)
 	})
 	listsHot := slices.ContainsFunc(wanted.Terms, namesHot)
+	crowds := make(map[rowKind]*crowd)
 	for i := range s.Locks {
 		l := s.Locks[i]
 		for _, f := range l.Findings {
@@ -102,14 +103,25 @@ func loadRows(s *inspect.Snapshot, wanted filter.Filter) []Row {
 			}
 			r := Row{Finding: f, toCheck: lockinfo.IsToCheck(&f, l), aboutLock: true, lock: l.ID}
 			r.counted.Add(l, 1)
-			if matchFinding(wanted, &r, l) {
+			if !matchFinding(wanted, &r, l) {
+				continue
+			}
+			c := crowds[r.kind()]
+			if c == nil {
+				c = &crowd{first: len(rows)}
+				crowds[r.kind()] = c
+			}
+			c.locks++
+			c.counted = c.counted.Plus(r.counted)
+			if c.locks <= lockinfo.FewLocks { // any further ones are only counted, since there may be very many
 				rows = append(rows, r)
 			}
 		}
 	}
+	rows = crowded(rows, crowds)
 	// The sort is stable, so it keeps the locks' order, worst first.
 	slices.SortStableFunc(rows, func(a, b Row) int { return compare(&a, &b) })
-	return crowded(rows)
+	return rows
 }
 
 func namesHot(t filter.Term) bool {
@@ -126,29 +138,27 @@ func compare(a, b *Row) int {
 	)
 }
 
+// crowd counts the locks that have one kind of finding.
+type crowd struct {
+	first   int // the index of its first row
+	locks   int
+	counted words.Rows
+}
+
 // crowded leaves one row of those that say the same of more locks.
-func crowded(rows []Row) []Row {
-	locks := make(map[rowKind]int)
-	counted := make(map[rowKind]words.Rows)
-	for i := range rows {
-		if r := &rows[i]; r.aboutLock {
-			locks[r.kind()]++
-			counted[r.kind()] = counted[r.kind()].Plus(r.counted)
-		}
-	}
+func crowded(rows []Row, crowds map[rowKind]*crowd) []Row {
 	out := rows[:0]
-	for _, r := range rows {
-		n := locks[r.kind()]
-		if r.aboutLock && n > lockinfo.FewLocks {
-			r.locks = n
-			r.counted = counted[r.kind()]
-			locks[r.kind()] = 0
-		} else if r.aboutLock && n == 0 {
-			continue
+	for i, r := range rows {
+		c := crowds[r.kind()]
+		if r.aboutLock && c.locks > lockinfo.FewLocks {
+			if i != c.first {
+				continue
+			}
+			r.locks = c.locks
+			r.counted = c.counted
 		}
 		out = append(out, r)
 	}
-	clear(rows[len(out):])
 	return out
 }
 

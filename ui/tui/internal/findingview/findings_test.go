@@ -178,3 +178,39 @@ func TestASharedRowSaysWhatItCounts(t *testing.T) {
 		}
 	}
 }
+
+// withoutTTL returns a snapshot of so many locks with the same finding.
+func withoutTTL(locks int) *inspect.Snapshot {
+	s := new(inspect.Snapshot)
+	for n := range locks {
+		s.Locks = append(s.Locks, &inspect.Lock{
+			ID:       inspect.ID{Key: fmt.Sprint("lock:order:", n)},
+			State:    inspect.Held,
+			Findings: []inspect.Finding{{ID: "no-expiry", Severity: inspect.High}},
+		})
+	}
+	return s
+}
+
+func TestASharedRowNeedsNoMemoryForEachLock(t *testing.T) {
+	const locks = 1000
+	rows := loadRows(withoutTTL(locks), filter.Filter{})
+	if len(rows) != 1 || rows[0].locks != locks || rows[0].counted.Len() != locks || rows[0].lock.Key != "lock:order:0" {
+		t.Fatalf("the rows are %+v", rows)
+	}
+	if cap(rows) > locks/10 {
+		t.Errorf("one row has room for %d", cap(rows))
+	}
+}
+
+func BenchmarkLoadRows(b *testing.B) {
+	for _, locks := range []int{10_000, 100_000} {
+		b.Run(fmt.Sprint(locks), func(b *testing.B) {
+			s := withoutTTL(locks)
+			b.ReportAllocs()
+			for b.Loop() {
+				loadRows(s, filter.Filter{})
+			}
+		})
+	}
+}
