@@ -182,7 +182,7 @@ func (t *Tether) process(ctx context.Context, r request) (first error) {
 
 // words returns the commands as go-redis would send them.
 func (r request) words() [][]string {
-	r.spellOut()
+	r.dereferenceArgs()
 	commands := make([][]string, len(r.cmds))
 	for i, cmd := range r.cmds {
 		for _, arg := range cmd.Args() {
