@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"cmp"
 	"time"
 
 	"dlock/inspect"
@@ -112,83 +111,4 @@ func (c Case) excessAt(now time.Time) (times float64) {
 		times = max(times, c.Holder.Quiet.Seconds()/max(shortest, c.Holder.Period).Seconds())
 	}
 	return times
-}
-
-// compareSuspects is the one order of the locks that are no problem. The number of refused attempts comes late, since it
-// would put a healthy leader with its standbys on top.
-func compareSuspects(a, b Case) int {
-	before := func(has func(Case) bool) int {
-		if has(a) == has(b) {
-			return 0
-		}
-		return firstIf(has(a))
-	}
-	return cmp.Or(
-		compareSkipped(a.skipped, b.skipped),
-		before(Case.isListed),
-		-before(Case.isRenewingLeader),
-		-before(Case.mayBeMeantToStay),
-		before(Case.isUnusual),
-		before(Case.isUnrenewed),
-		before(Case.isWanted),
-		cmp.Compare(b.excess, a.excess),
-		a.rankedDemand().Compare(b.rankedDemand()),
-		compareAges(a, b),
-		cmp.Compare(a.alike, b.alike),
-	)
-}
-
-func (c Case) isListed() bool { return c.Suspicion != NoSuspicion }
-
-// isRenewingLeader leaves out a running job, whose group releases its locks.
-func (c Case) isRenewingLeader() bool {
-	return c.Suspicion == Renewing && c.Usual.Released == 0 && c.Lock.Stated == nil
-}
-
-// mayBeMeantToStay reports whether a key is listed only because it stays, and may be data or is one of many in its group.
-func (c Case) mayBeMeantToStay() bool {
-	const many = 5
-	return c.isQuiet() && !c.OutlastsSimilar && (!c.Lock.Sure() || c.alike >= many)
-}
-
-// isUnusual reports whether the lock differs from the others of its group, or from its own past.
-func (c Case) isUnusual() bool { return c.Suspicion == Unusual || c.OutlastsSimilar }
-
-// isUnrenewed is false for a young hold, whose first renewal may not be due yet.
-func (c Case) isUnrenewed() bool { return !c.Holder.Renews() && c.Suspicion != Young }
-
-// isWanted leaves out the hosts of a cron job that lost the race for a quiet lock.
-func (c Case) isWanted() bool { return c.Demand.Any() && !c.isQuiet() }
-
-func (c Case) rankedDemand() inspect.Demand {
-	if !c.isWanted() {
-		return inspect.Demand{}
-	}
-	return c.Demand
-}
-
-// compareAges puts the oldest first. It compares whole seconds, so that the order of reads in one poll does not decide.
-func compareAges(a, b Case) int {
-	aSince := a.oldSince()
-	bSince := b.oldSince()
-	if aSince.IsZero() != bSince.IsZero() {
-		return firstIf(bSince.IsZero())
-	}
-	return cmp.Compare(aSince.Unix(), bSince.Unix())
-}
-
-// oldSince is zero for an age below youngFor, which mostly shows only when the scan found the key.
-func (c Case) oldSince() time.Time {
-	if c.at.Sub(c.Age.Since()) < youngFor {
-		return time.Time{}
-	}
-	return c.Age.Since()
-}
-
-// firstIf is the result of a comparison of two values that differ.
-func firstIf(isFirst bool) int {
-	if isFirst {
-		return -1
-	}
-	return 1
 }

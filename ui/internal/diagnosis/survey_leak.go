@@ -1,10 +1,12 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
@@ -152,4 +154,61 @@ func (c explainedLock) leakEvidence() []Fact {
 		{AboutLeaked, words.Join("; ", rate, lastRelease)},
 		{AboutExpires, c.expires()},
 	}
+}
+
+// CountInLeaks adds locks that were left out of the survey's snapshot to their leaks. There may be very many, so
+// it assesses only those that can change more than a leak's size.
+func (s *Survey) CountInLeaks(omitted []*inspect.Lock) {
+	if len(s.leaks) == 0 {
+		return
+	}
+	for _, l := range omitted {
+		k := s.leaks[s.groupOf(l)]
+		if k == nil {
+			continue
+		}
+		if l.HoldStatus().Name == inspect.StatusLeaked && k.spans(l.Age(s.At).Since()) {
+			k.size++
+			k.holders.add(l)
+			continue
+		}
+		c := Of(&s.Snapshot, l)
+		if c.mayBeLeaked() {
+			k.add(c)
+		}
+	}
+}
+
+// spans reports whether a hold that began at this time is neither the leak's oldest nor its newest.
+func (k *leak) spans(since time.Time) bool {
+	return !since.Before(k.oldest.Age.Since()) && !since.After(k.newest.Age.Since())
+}
+
+// leakHolders counts the locks of a leak by the name of their holder, or else by its traced host.
+type leakHolders map[string]int
+
+func (counts leakHolders) add(l *inspect.Lock) {
+	const most = 100 // each lock may have a name of its own
+	if len(l.Owners) == 0 {
+		return
+	}
+	name, host := lockdesc.NameAndHost(l, &l.Owners[0])
+	if name != "" && counts[name] == 0 && !lockdesc.HoldersOf(l).NameAProcess() {
+		name = ""
+	}
+	holder := cmp.Or(name, host)
+	hasRoom := counts[holder] > 0 || len(counts) < most
+	if holder != "" && hasRoom {
+		counts[holder]++
+	}
+}
+
+// shared names the holder of most of so many locks, or is "".
+func (counts leakHolders) shared(size int) text.Safe {
+	for holder, n := range counts {
+		if 2*n > size {
+			return text.Clean(holder) + " (" + text.Count(n) + " of " + text.Count(size) + " locks)"
+		}
+	}
+	return ""
 }

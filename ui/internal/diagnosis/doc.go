@@ -1,0 +1,32 @@
+// Package diagnosis selects, orders and words the answer to "why is work stuck?", for dlock why and the live view.
+// It raises no alarms and does no I/O: it reads the [inspect.Assessment] that package judge has made of each lock.
+//
+// Start with [NewSurvey] in survey.go, and [Writer.Explain] in answer.go. A [Case] is one lock with its assessment,
+// and a [Survey] divides the cases of a snapshot into problems, suspects and others. A problem has an alarm. A suspect
+// has none, but may be stuck. A run is one observation by dlock why, and the named key is its KEY argument. A trace
+// is a series of short MONITOR samples, and a group is the keys that differ only in IDs.
+//
+// # Files
+//
+// The name of a file begins with its topic. From a snapshot to an answer:
+//
+//   - case: one lock, its class, and the finding behind its problem.
+//   - survey: which locks of a snapshot are reported. The locks of a leak count as one problem.
+//   - rank: the order of problems and suspects, and why a lock is a suspect.
+//   - run: when dlock why stops observing, what it prints meanwhile, and whether it goes on to another database.
+//   - list: the headline and the tables of an answer about many locks.
+//   - answer: the verdict on one lock, and its evidence.
+//   - step: what the user should do next, and when that includes a release.
+//   - gap: what dlock could not see, and whether the answer is therefore incomplete.
+//
+// The other topics each recognise some situations, and word their verdicts and steps:
+//
+//   - name: which locks the user means by a resource's name or by a masked key.
+//   - data: keys that may be data instead of locks, and what they store.
+//   - hold: holds that end, expire or overlap, and values that change without a release.
+//   - client: what is known of holders and waiters, such as their commands or a shared proxy.
+//   - statement: the hold limits and leaders that the user has stated.
+//   - server: evictions, failovers, errors and stalls that may explain a lock's state.
+//   - redlock: missing votes, faulty nodes, and clients that reach only some nodes.
+//   - store: what differs for SQL databases, etcd and ZooKeeper.
+package diagnosis

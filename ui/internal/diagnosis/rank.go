@@ -1,0 +1,151 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+)
+
+// Compare puts the problems first, the most harmful at the top, and then the suspects, the most unusual at the top.
+// A leak has the place of its most harmful lock, and its locks follow it.
+func Compare(a, b Case) int { return CompareWith(a, b, cmp.Compare[string]) }
+
+// CompareWith is [Compare] with another order for the keys of equal cases.
+func CompareWith(a, b Case, compareKeys func(a, b string) int) int {
+	inOneLeak := a.leak != nil && b.leak != nil && a.leak.group == b.leak.group
+	if !inOneLeak {
+		a, b = a.RankedAs(), b.RankedAs()
+	} else if a.FollowsLeak() != b.FollowsLeak() {
+		return firstIf(b.FollowsLeak())
+	}
+	var first int
+	aIsProblem := a.Class() == Problem
+	bIsProblem := b.Class() == Problem
+	switch {
+	case aIsProblem && bIsProblem:
+		first = compareProblems(a, b)
+	case aIsProblem || bIsProblem:
+		first = cmp.Compare(a.Class(), b.Class())
+	default:
+		first = compareSuspects(a, b)
+	}
+	return cmp.Or(first, a.Demand.Compare(b.Demand), compareAges(a, b), compareKeys(a.Lock.ID.Key, b.Lock.ID.Key))
+}
+
+// compareProblems puts the oldest first among those with one status and as many waiters. The number of refused
+// attempts mostly shows how often clients retry.
+func compareProblems(a, b Case) int {
+	switch {
+	case a.Status.Rank() != b.Status.Rank():
+		return cmp.Compare(a.Status.Rank(), b.Status.Rank())
+	case a.Demand.Any() != b.Demand.Any():
+		return firstIf(a.Demand.Any())
+	}
+	return cmp.Or(cmp.Compare(b.Demand.Waiters, a.Demand.Waiters), compareAges(a, b))
+}
+
+// compareSuspects is the one order of the locks that are no problem. The number of refused attempts comes late, since it
+// would put a healthy leader with its standbys on top.
+func compareSuspects(a, b Case) int {
+	before := func(has func(Case) bool) int {
+		if has(a) == has(b) {
+			return 0
+		}
+		return firstIf(has(a))
+	}
+	return cmp.Or(
+		compareSkipped(a.skipped, b.skipped),
+		before(Case.isListed),
+		-before(Case.isRenewingLeader),
+		-before(Case.mayBeMeantToStay),
+		before(Case.isUnusual),
+		before(Case.isUnrenewed),
+		before(Case.isWanted),
+		cmp.Compare(b.excess, a.excess),
+		a.rankedDemand().Compare(b.rankedDemand()),
+		compareAges(a, b),
+		cmp.Compare(a.alike, b.alike),
+	)
+}
+
+func (c Case) isListed() bool { return c.Suspicion != NoSuspicion }
+
+// isRenewingLeader leaves out a running job, whose group releases its locks.
+func (c Case) isRenewingLeader() bool {
+	return c.Suspicion == Renewing && c.Usual.Released == 0 && c.Lock.Stated == nil
+}
+
+// mayBeMeantToStay reports whether a key is listed only because it stays, and may be data or is one of many in its group.
+func (c Case) mayBeMeantToStay() bool {
+	const many = 5
+	return c.isQuiet() && !c.OutlastsSimilar && (!c.Lock.Sure() || c.alike >= many)
+}
+
+// isUnusual reports whether the lock differs from the others of its group, or from its own past.
+func (c Case) isUnusual() bool { return c.Suspicion == Unusual || c.OutlastsSimilar }
+
+// isUnrenewed is false for a young hold, whose first renewal may not be due yet.
+func (c Case) isUnrenewed() bool { return !c.Holder.Renews() && c.Suspicion != Young }
+
+// isWanted leaves out the hosts of a cron job that lost the race for a quiet lock.
+func (c Case) isWanted() bool { return c.Demand.Any() && !c.isQuiet() }
+
+func (c Case) rankedDemand() inspect.Demand {
+	if !c.isWanted() {
+		return inspect.Demand{}
+	}
+	return c.Demand
+}
+
+// compareAges puts the oldest first. It compares whole seconds, so that the order of reads in one poll does not decide.
+func compareAges(a, b Case) int {
+	aSince := a.oldSince()
+	bSince := b.oldSince()
+	if aSince.IsZero() != bSince.IsZero() {
+		return firstIf(bSince.IsZero())
+	}
+	return cmp.Compare(aSince.Unix(), bSince.Unix())
+}
+
+// oldSince is zero for an age below youngFor, which mostly shows only when the scan found the key.
+func (c Case) oldSince() time.Time {
+	if c.at.Sub(c.Age.Since()) < youngFor {
+		return time.Time{}
+	}
+	return c.Age.Since()
+}
+
+// firstIf is the result of a comparison of two values that differ.
+func firstIf(isFirst bool) int {
+	if isFirst {
+		return -1
+	}
+	return 1
+}
+
+// sortCases sorts by [Compare], which is slow. Most cases of a long list differ only in their age and key, and a stable
+// sort of a list in that order needs few comparisons.
+func sortCases(cases []*Case) {
+	slices.SortFunc(cases, func(a, b *Case) int {
+		return cmp.Or(compareAges(*a, *b), strings.Compare(a.Lock.ID.Key, b.Lock.ID.Key))
+	})
+	slices.SortStableFunc(cases, func(a, b *Case) int { return Compare(*a, *b) })
+}
+
+// countQuiet tells each quiet lock how many of its group are.
+func (s *Survey) countQuiet() {
+	groups := make([]string, len(s.Suspects))
+	sizes := make(map[string]int)
+	for i, c := range s.Suspects {
+		if c.Suspicion == Quiet {
+			groups[i] = s.groupOf(c.Lock)
+			sizes[groups[i]]++
+		}
+	}
+	for i, group := range groups {
+		s.Suspects[i].alike = sizes[group]
+	}
+}
