@@ -18,7 +18,7 @@ type Writer struct {
 	Snapshot *inspect.Snapshot
 	// Named says that the user has chosen the lock. Only then is a release offered for a holder that may be alive.
 	Named bool
-	// Several says that the answer stands for several locks of a group, of which dlock picks none for a release.
+	// Several says that the answer stands for several locks of a group, so that it offers the release of none.
 	Several bool
 	// Subject stands for the key in the sentence, on a screen that shows the key beside it. It may be "".
 	Subject text.Safe
@@ -28,16 +28,19 @@ type Writer struct {
 	ShowsStatus bool
 	// MayStartTrace says that the lock has no recent trace, and that the user can start one.
 	MayStartTrace bool
-	// SparesStated says that the release of a leak leaves out the locks that are stated to last longer, as X does.
+	// SparesStated says that the release of a leak leaves out the locks that are stated to last longer, as the key X of
+	// the live view does.
 	SparesStated bool
-	// StandsAlone says that the answer is read without the paragraphs that open an overview.
+	// StandsAlone says that the answer is read without the paragraphs about nodes that open the text of dlock why, as
+	// in JSON.
 	StandsAlone bool
 	// Access is what a command needs to reach the same servers. It and Run may be zero.
 	Access cmdline.Access
 	Run    Run
 
 	asked *Case // the lock that the user has named, or nil
-	// singledOut is the only lock with a problem among those of the user's glob, or nil. It counts as chosen.
+	// singledOut is the only lock with a problem among those of the user's glob, or nil. It gets the steps of a named
+	// lock.
 	singledOut *inspect.Lock
 }
 
@@ -67,12 +70,12 @@ func (w Writer) format() lockdesc.Format {
 	return lockdesc.Format{ASCII: w.Voice.ASCII, Live: w.Voice.Live}
 }
 
-// plainWriter is for text without keys or commands.
+// plainWriter returns a writer without a style or connection options, for text that has no keys or commands.
 func (s *Survey) plainWriter() Writer { return s.Writer(words.Voice{}, cmdline.Access{}) }
 
 // Answer is the verdict on one lock.
 type Answer struct {
-	// Sentence is the verdict, followed by who is affected and by a failover that dlock saw and that may be the cause.
+	// Sentence is the verdict. It may go on to say which clients are affected, and that a failover may be the cause.
 	Sentence text.Safe
 	// Evidence has the most important fact first.
 	Evidence []Fact
@@ -166,7 +169,8 @@ func (c explainedLock) answer() Answer {
 	})
 }
 
-// explainedLock is the lock that a writer explains.
+// explainedLock is the lock that a writer explains. key is how the answer names it, and now is the time of the
+// snapshot.
 type explainedLock struct {
 	Writer
 	Case

@@ -37,7 +37,7 @@ func (c explainedLock) evidence() []Fact {
 	case c.isDenied():
 		return nil
 	case c.Status.Name == inspect.StatusSplit:
-		return append(c.claims(), waiting, expires)
+		return append(c.tokenFacts(), waiting, expires)
 	case c.Status.Name == inspect.StatusConvoy:
 		return []Fact{cause, {AboutFrom, c.waitingHosts()}}
 	case c.Status.Name == inspect.StatusLeak && c.leak != nil:
@@ -51,7 +51,7 @@ func (c explainedLock) evidence() []Fact {
 	case c.lacksQuorum():
 		return []Fact{cause, waiting, holder, held, expires}
 	case c.lacksFreeQuorum():
-		return append(c.claims(), waiting, expires)
+		return append(c.tokenFacts(), waiting, expires)
 	case l.State == inspect.Expired:
 		return []Fact{cause, {AboutUsed, c.use()}, usually, {AboutVotes, c.leftover()}}
 	case !l.Sure() && !c.Suspect():
@@ -71,7 +71,7 @@ func (c explainedLock) evidence() []Fact {
 	return []Fact{{AboutUsed, c.use()}, held, usually, waiting, holder, expires}
 }
 
-// attempt says where the token of a first owner without a quorum is stored. It has no text if that is nowhere.
+// attempt says on which nodes a token without a quorum is stored. The fact has no text if no node stores it.
 func (c explainedLock) attempt() Fact {
 	o, _ := c.Lock.Holder()
 	return Fact{AboutAttempt, onlyIf(len(o.Votes) > 0, c.client().Label(c.format())+" "+words.Where(c.Lock, o))}
@@ -118,9 +118,8 @@ func (c explainedLock) usually() text.Safe {
 	return "unknown: no similar hold was seen to end"
 }
 
-// typicalHold is the usual hold time of a group. Polling times a hold that it sees once as one
-// interval, although it may have been far shorter or somewhat longer; about then marks the figure as an
-// estimate.
+// typicalHold words the usual hold time of a group. A hold that only one poll has seen counts as one interval, although
+// it may have been far shorter. Such a time therefore gets the prefix about, and "or less".
 func (w Writer) typicalHold(u inspect.Usual, about text.Safe) text.Safe {
 	typical := cmp.Or(u.P50, u.Longest)
 	if (typical - w.Snapshot.Interval).Abs() < w.Snapshot.Interval/4 {
@@ -149,11 +148,11 @@ func (c explainedLock) use() text.Safe {
 	return onlyIf(ended > 0, "at least "+words.Plural(ended, "hold", "holds")+" ended")
 }
 
-// traceAge dates what a trace has shown. It is "" if the trace is running or has just ended.
+// traceAge is a suffix such as " (traced 2m ago)". It is "" if the trace is running or has just ended.
 func (c explainedLock) traceAge() text.Safe {
 	const recent = 10 * time.Second
 	at := cmp.Or(c.Lock.Heard, new(inspect.Heard)).At
-	// The waits outlast the sample if a renewal may have been another hold of the same value.
+	// A lock can keep its traced waits for longer than its traced counts, so the latest of both counts.
 	for _, w := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Waits {
 		if w.Last.After(at) {
 			at = w.Last
@@ -215,7 +214,7 @@ func (c explainedLock) waiting() text.Safe {
 	return "unknown: only a trace can show waiters"
 }
 
-// hostsOfWaiters is sorted, and has only those that a trace has seen.
+// hostsOfWaiters returns the sorted hosts of the waiters that a trace has seen.
 func (c Case) hostsOfWaiters() (hosts []string) {
 	for _, w := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Waits {
 		hosts = append(hosts, hostOf(w.Addr))
@@ -261,8 +260,8 @@ func (c explainedLock) holder() text.Safe {
 	return words.Join("; ", name, c.laterWaiters())
 }
 
-// laterWaiters says that all waiters connected after the acquisition, or is "". That is evidence of a restart
-// and no proof. Connections that are younger than the run do not count: some clients open one for each attempt.
+// laterWaiters says that all waiters connected after the lock was acquired, or is "". That suggests a restart of the
+// application. Connections that were opened during the run do not count, since some clients open one for each attempt.
 func (c explainedLock) laterWaiters() text.Safe {
 	const clockError = 3 * time.Second
 	began := c.began()
@@ -281,7 +280,8 @@ func (c explainedLock) laterWaiters() text.Safe {
 		" connected later (" + c.minute(first) + "), as after a deploy"
 }
 
-// began is when the hold began, by proof or by its TTL. It is zero if there is only a lower bound of the age.
+// began is the exact start of the hold, or else an estimate from its TTL. It is zero if there is only a lower bound of
+// the age.
 func (c explainedLock) began() time.Time {
 	if c.Age.Exact() {
 		return c.Age.Latest
@@ -289,8 +289,8 @@ func (c explainedLock) began() time.Time {
 	return c.Age.Estimated
 }
 
-// claims has a fact for each token of a split lock.
-func (c explainedLock) claims() (all []Fact) {
+// tokenFacts has a fact for each token of a split lock.
+func (c explainedLock) tokenFacts() (all []Fact) {
 	const most = 4
 	holders := *c.Lock
 	holders.Owners = slices.DeleteFunc(slices.Clone(holders.Owners), func(o inspect.Owner) bool {
@@ -349,7 +349,8 @@ func (c explainedLock) holderName() text.Safe {
 	return "its holder"
 }
 
-// deadlocked names the holder of a lock in a deadlock, which shows as a waiter for the next one.
+// deadlocked names the holder of a lock in a deadlock. If its acquisition was not traced, it is taken to be the only
+// waiter for the next lock in the cycle.
 func (c explainedLock) deadlocked() text.Safe {
 	own := c.Run.Samples[c.Lock.ID.Key]
 	next := c.Run.Samples[c.Holder.WaitsFor]

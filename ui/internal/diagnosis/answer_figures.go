@@ -6,11 +6,12 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// Figures has the values that an answer's evidence words, as far as they differ from the lock's assessment.
+// Figures has the numbers and names behind an answer's evidence, for JSON. It has only those that differ from the
+// lock's assessment.
 type Figures struct {
 	// Age is zero if it is unknown.
 	Age inspect.Age
-	// Holders has the names or addresses of those that are known. It is empty for a key that looks like data.
+	// Holders has the names or addresses of the known holders. It is empty for a key that looks like data.
 	Holders []text.Safe
 	// HolderAddr is the first holder's traced connection, or "".
 	HolderAddr string
@@ -20,7 +21,7 @@ type Figures struct {
 	WaitingHosts     []string
 }
 
-// Figures returns those of a lock.
+// Figures returns the figures of a lock.
 func (w Writer) Figures(c Case) Figures {
 	f := Figures{
 		Waiters:      c.waiters(),

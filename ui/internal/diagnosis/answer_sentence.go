@@ -21,9 +21,10 @@ func (c explainedLock) sentence() text.Safe {
 	case c.holderRetries():
 		return c.holderRetriesSentence()
 	case c.Class() != Problem:
-		return words.Join(" ", c.key+" "+c.withoutProblem()+".", onlyIf(c.Conclusion == inspect.SeemsSuspect, c.harm()))
+		affected := onlyIf(c.Conclusion == inspect.SeemsSuspect, c.affectedClients())
+		return words.Join(" ", c.key+" "+c.withoutProblem()+".", affected)
 	case c.isStuck():
-		return words.Join(" ", c.key+" "+c.howStuck()+".", c.harm())
+		return words.Join(" ", c.key+" "+c.howStuck()+".", c.affectedClients())
 	}
 	return words.Join(" ", c.fault(), onlyIf(c.mayAlsoBeAbandoned(), "It may also be abandoned."))
 }
@@ -41,11 +42,11 @@ func (c explainedLock) mayAlsoBeAbandoned() bool {
 	return hasOtherProblem && stays && isSuspicious
 }
 
-// fault is the sentence about a problem that is not one hold that does not end.
+// fault is the verdict on any problem other than a stuck hold, such as a bug, a split or a leak.
 func (c explainedLock) fault() text.Safe {
 	l := c.Lock
 	switch name := c.Status.Name; {
-	case c.hasConfirmedBug() && c.hasProvenOverlap(): // the status says so only while the lock is held
+	case c.hasConfirmedBug() && c.hasProvenOverlap(): // the status shows an overlap only while the lock is held
 		return c.key + " has had two holders at once."
 	case c.expiryInFailover() != "":
 		return c.expiryInFailover()
@@ -64,7 +65,7 @@ func (c explainedLock) fault() text.Safe {
 		return c.key + " is split: " + holders + " may be running, and none has a quorum."
 	case name == inspect.StatusDeadlock:
 		return c.key + " is probably in a deadlock."
-	case name == inspect.StatusConvoy && c.isConvoyOnlyKept():
+	case name == inspect.StatusConvoy && c.isConvoyOver():
 		return c.key + " had a convoy a moment ago: clients waited far longer than they held it."
 	case name == inspect.StatusConvoy:
 		return c.key + " has a convoy: clients wait far longer than they hold it."
@@ -89,8 +90,9 @@ func (c explainedLock) fault() text.Safe {
 	return c.key + " is " + words.StatusWord(c.Status) + ": " + words.StatusMeaning(c.Status.Name) + "."
 }
 
-// isConvoyOnlyKept reports whether the alarm lasts although the latest samples show no convoy.
-func (c explainedLock) isConvoyOnlyKept() bool {
+// isConvoyOver reports whether the convoy's alarm is still on, although the latest samples no longer show the
+// convoy.
+func (c explainedLock) isConvoyOver() bool {
 	f := c.findingWithID(evidence.FindingConvoy)
 	return f != nil && f.At != 0
 }
@@ -155,8 +157,8 @@ func (c explainedLock) howStuck() text.Safe {
 	return "may be abandoned"
 }
 
-// harm says whom the lock keeps waiting, or is "".
-func (c explainedLock) harm() text.Safe {
+// affectedClients is a sentence about the clients that the lock keeps waiting, or "".
+func (c explainedLock) affectedClients() text.Safe {
 	switch d := c.Demand; {
 	case d.Waiters > 0:
 		return "It blocks " + words.Plural(c.waiters(), "client", "clients") + "."
@@ -174,7 +176,7 @@ func (c explainedLock) harm() text.Safe {
 
 const outlastsSimilar = "stays held, while similar holds ended within seconds"
 
-// withoutProblem is the verdict on a lock that raises no alarm. It follows the key.
+// withoutProblem is the verdict on a lock that raises no alarm. In the sentence it follows the lock's key.
 func (c explainedLock) withoutProblem() text.Safe {
 	l := c.Lock
 	isFree := c.Lock.State == inspect.Expired
@@ -257,10 +259,10 @@ func (c explainedLock) suspicion() text.Safe {
 	return "is held and clients want it; " + c.holderUnseen()
 }
 
-// holderUnseen is a clause about what keeps a suspect from being a problem or healthy.
+// holderUnseen is the clause "dlock cannot see whether its holder is …", which says why a suspect is undecided.
 func (c Case) holderUnseen() text.Safe { return cannotSeeHolders(1, c.Holder.Alive()) }
 
-// cannotSeeHolders is that clause for some locks.
+// cannotSeeHolders is [Case.holderUnseen] for any number of locks.
 func cannotSeeHolders(locks int, someAreAlive bool) text.Safe {
 	holders := words.Verb(locks, "its holder is", "their holders are")
 	if someAreAlive {
@@ -269,7 +271,8 @@ func cannotSeeHolders(locks int, someAreAlive bool) text.Safe {
 	return "dlock cannot see whether " + holders + " alive"
 }
 
-// leader calls a holder a leader only if it has had the lock all the time, and its group does not usually release.
+// leader is the verdict on a lock that is renewed on time. It calls the holder a running job instead if dlock saw the
+// hold begin, or if the locks of its group are usually released.
 func (c explainedLock) leader() text.Safe {
 	var holder text.Safe = "a leader or a long job"
 	switch {

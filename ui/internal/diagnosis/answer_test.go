@@ -45,7 +45,8 @@ var answerCases = []struct {
 	assessment
 	change   func(*inspect.Lock)
 	sentence string
-	// kinds and steps are for the named lock. inList is what a list of all problems says, by default nothing about a release.
+	// kinds and steps are for the named lock. inList is what a list of all problems says, by default nothing about a
+	// release.
 	kinds         []StepKind
 	steps, inList []string
 }{
@@ -60,12 +61,12 @@ var answerCases = []struct {
 	{
 		name: "abandoned and renewed by its waiters",
 		assessment: assessment{
-			Status: unsure, Conclusion: inspect.SeemsAbandoned, Holder: inspect.Liveness{Renewal: inspect.RenewalOnTime, RenewedByWaiters: true},
+			Status: mayBlock, Conclusion: inspect.SeemsAbandoned, Holder: inspect.Liveness{Renewal: inspect.RenewalOnTime, RenewedByWaiters: true},
 		},
 		sentence: "is probably abandoned, and its waiters keep renewing it.", kinds: []StepKind{StepRelease}, inList: []string{release},
 	},
 	{
-		name: "stuck without history", assessment: assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: triedOnce},
+		name: "stuck without history", assessment: assessment{Status: mayBlock, Conclusion: inspect.SeemsStuck, Demand: triedOnce},
 		sentence: "may be abandoned. It has refused 1 attempt.", kinds: []StepKind{StepRelease}, steps: []string{"a daily key", release},
 		inList: []string{"dlock why lock:a", "!release", "!--for"},
 	},
@@ -165,7 +166,7 @@ var answerCases = []struct {
 		sentence: "has a bug: ", kinds: []StepKind{StepFix}, steps: []string{"!dlock release"}, inList: []string{"!dlock "},
 	},
 	{
-		name: "a bug on an abandoned lock", assessment: assessment{Status: unsure, Conclusion: inspect.SeemsAbandoned, Holder: renewedByWaiters},
+		name: "a bug on an abandoned lock", assessment: assessment{Status: mayBlock, Conclusion: inspect.SeemsAbandoned, Holder: renewedByWaiters},
 		change:   withForeignRenewal,
 		sentence: "is probably abandoned", kinds: []StepKind{StepRelease, StepFix}, steps: []string{"Compare the token."}, inList: []string{release},
 	},
@@ -222,7 +223,7 @@ var answerCases = []struct {
 	},
 	{
 		name:       "more hosts were refused than waiters confirmed",
-		assessment: assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: inspect.Demand{Waiters: 2, Refused: 5, Hosts: 3}},
+		assessment: assessment{Status: mayBlock, Conclusion: inspect.SeemsStuck, Demand: inspect.Demand{Waiters: 2, Refused: 5, Hosts: 3}},
 		sentence:   "may be abandoned. It blocks 3 clients.", kinds: []StepKind{StepRelease},
 	},
 	{
@@ -352,7 +353,7 @@ func TestTheAdvisedRunReachesTheRule(t *testing.T) {
 func TestTheReleaseOfALockWithoutTTLOrHistoryWarnsOfALongJob(t *testing.T) {
 	for hasHistory, conclusion := range map[bool]judge.Conclusion{false: inspect.SeemsStuck, true: inspect.SeemsAbandoned} {
 		s := diagnosistest.New()
-		l := s.Add("lock:a", assessment{Status: unsure, Conclusion: conclusion, Demand: wanted, Usual: inspect.Usual{Known: hasHistory}})
+		l := s.Add("lock:a", assessment{Status: mayBlock, Conclusion: conclusion, Demand: wanted, Usual: inspect.Usual{Known: hasHistory}})
 		l.Expiry = inspect.Expiry{Never: true}
 		survey := surveyOf(s, 14*time.Second)
 		got := flat(survey.writer().Explain(*survey.Problems[0]).Steps[0])

@@ -13,8 +13,8 @@ import (
 
 // This file words the commands that a trace has seen on the named key.
 
-// TracedCommands lists them by host. It is "" without a named key or a trace, and if the verdict says
-// that there were none.
+// TracedCommands lists the traced commands on the named key, by host. It is "" without a named key or a trace, and if
+// the verdict already says that there were none.
 func (s *Survey) TracedCommands(v words.Voice) text.Safe {
 	const mostHosts, mostKinds = 3, 3
 	hasNothingToAdd := len(s.Commands) == 0 && (s.Traced == 0 || s.IsMissing())
@@ -55,8 +55,8 @@ func hostsOf(commands []trace.CommandCount) (hosts []string) {
 	return slices.Compact(hosts)
 }
 
-// renewingHosts counts those that keep setting the TTL of the named key. One such command may have been
-// a holder's last.
+// renewingHosts counts the hosts that keep setting the TTL of the named key. A single such command does not count,
+// since it may have been a holder's last renewal.
 func (r Run) renewingHosts() int {
 	renewals := slices.DeleteFunc(slices.Clone(r.Commands), func(c trace.CommandCount) bool { return !c.Renews() })
 	if len(renewals) == 1 && renewals[0].Count == 1 {
@@ -71,9 +71,9 @@ func (r Run) hasOnlyEmptyCalls() bool {
 	return len(r.Commands) > 0 && !slices.ContainsFunc(r.Commands, isOther)
 }
 
-// NoteMissing takes a Get of the named key, which learns more about a missing key than polling does.
+// NoteMissing adds what a Get has learnt about a missing key, and polling has not: its other databases and its queue.
 func (s *Survey) NoteMissing(read inspect.Snapshot) {
-	if slices.ContainsFunc(read.Target.Databases, s.hasNamedKey) { // otherwise polling knows more: it counts their locks
+	if slices.ContainsFunc(read.Target.Databases, s.hasNamedKey) { // otherwise keep polling's counts of locks
 		s.Target.Databases = read.Target.Databases
 		s.dropPairedDatabase()
 	}

@@ -8,8 +8,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A fair lock without a holder admits only its first waiter, so dead waiters block it. A healthy one is in the same
-// state between any two holds. Its queue therefore counts only if no holder was seen.
+// A fair lock without a holder admits only its first waiter, so a dead waiter blocks it. Such a lock is called
+// reserved. A healthy fair lock is reserved between any two holds too, so this counts only if no holder was seen.
 
 // IsTriedButFree reports whether clients use the named lock, and neither a poll nor the trace has seen a holder.
 func (s *Survey) IsTriedButFree() bool {
@@ -20,7 +20,8 @@ func (s *Survey) IsTriedButFree() bool {
 	return c.Lock.OnRedis() && c.Lock.Companion == nil && !s.wasHeld(c.Lock)
 }
 
-// NoteQueue takes a Get of the named lock, since polling reads no queue of a free lock.
+// NoteQueue records whether the named lock is reserved. It takes the result of a Get, since polling does not read the
+// queue of a free lock.
 func (s *Survey) NoteQueue(read inspect.Snapshot) {
 	for _, l := range read.Locks {
 		if reservationOf(l) != nil {
@@ -67,7 +68,8 @@ func (s *Survey) AddStalledQueues(first, second inspect.Snapshot) {
 	sortCases(s.Suspects)
 }
 
-// awaitSameWaiter also compares the deadlines, since a thread that has had its turn queues again under its name.
+// awaitSameWaiter reports whether two reads show a lock reserved for the same waiter. It also compares the deadlines,
+// since a thread that has had its turn queues again under the same name.
 func awaitSameWaiter(before, after *inspect.Lock) bool {
 	if reservationOf(before) == nil || reservationOf(after) == nil {
 		return false
@@ -78,7 +80,7 @@ func awaitSameWaiter(before, after *inspect.Lock) bool {
 
 func (c Case) hasReservation() bool { return reservationOf(c.Lock) != nil }
 
-// withQueue returns the lock as it was read with its reservation, or nil.
+// withQueue returns the read of the lock that shows it to be reserved for a waiter, or nil.
 func (c explainedLock) withQueue() *inspect.Lock {
 	switch {
 	case c.hasReservation():
@@ -94,7 +96,8 @@ func (c explainedLock) isReserved() bool {
 	return c.withQueue() != nil && !hasOtherAnswer
 }
 
-// reserved states only the queue without a trace, since polling misses short holds.
+// reserved is the answer about a lock that is reserved for a waiter. Without a trace it only describes the queue, since
+// polling may have missed short holds.
 func (c explainedLock) reserved() Answer {
 	const emptyQueue = "If that waiter has stopped, delete this lock's redisson_lock_queue and redisson_lock_timeout keys " +
 		"with one DEL. Waiters that still run then lose their place, and may sleep for minutes."

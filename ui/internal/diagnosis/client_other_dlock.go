@@ -6,8 +6,9 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// Each dlock process reads a lock without a TTL every few seconds, since nothing else shows a new holder. Several of
-// them reset its idle time as often as a waiter does. This file words that doubt, which only a trace can settle.
+// Each dlock process reads a lock without a TTL every few seconds, since nothing else shows a new holder. Those reads
+// reset the key's idle time, as a waiter's attempts do. This file words the doubt whether a lock has waiters, which
+// only a trace can settle.
 
 // mayBeOnlyObserved reports whether the reads of other dlock processes would explain all signs of waiters.
 func (c Case) mayBeOnlyObserved() bool {
@@ -16,20 +17,20 @@ func (c Case) mayBeOnlyObserved() bool {
 	return isOnlyPolled && c.Lock.OnRedis() && c.Lock.Expiry.Never
 }
 
-// seemsOnlyRead reports whether a trace would have seen the accesses to such a lock, had they been attempts.
-// A waiter that only checks the key with GET remains possible.
+// seemsOnlyRead reports whether the lock was traced for long enough to show that its accesses are no attempts. A waiter
+// that only checks the key with GET remains possible.
 func (w Writer) seemsOnlyRead(c Case) bool {
 	const enough = 3 * time.Second // the accesses come at least once a second
-	heard := c.Lock.Heard
-	wasTried := heard != nil && heard.FailedAttempts > 0
+	traced := c.Lock.Heard
+	wasTried := traced != nil && traced.FailedAttempts > 0
 	if !c.mayBeOnlyObserved() || wasTried || w.hasPollingHosts(c) {
 		return false
 	}
 	isRunTraced := w.Run.Traced >= enough && !w.isLittleTraced()
-	return isRunTraced || heard != nil && heard.Continuous
+	return isRunTraced || traced != nil && traced.Continuous
 }
 
-// mayHaveWaiters reports whether clients want the lock, or probably do in spite of what was traced.
+// mayHaveWaiters reports whether there are signs of waiters that the trace has not explained as mere reads.
 func (w Writer) mayHaveWaiters(c Case) bool { return c.Demand.Any() && !w.seemsOnlyRead(c) }
 
 func (c explainedLock) doubtAboutWaiters() text.Safe {
@@ -39,7 +40,7 @@ func (c explainedLock) doubtAboutWaiters() text.Safe {
 	return "Clients may be waiting, or other dlock processes may be reading it."
 }
 
-// withTraceFirst puts the trace before the steps, if it would show whether any client waits.
+// withTraceFirst begins the steps with a trace, if only that would show whether any client waits.
 func (c explainedLock) withTraceFirst(steps []Step) []Step {
 	if !c.MayStartTrace || !c.mayBeOnlyObserved() {
 		return steps

@@ -25,7 +25,7 @@ func TestAnIdleTimeAloneMayComeFromOtherObservers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := diagnosistest.New()
-			l := s.Add("lock:a", assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: c.demand})
+			l := s.Add("lock:a", assessment{Status: mayBlock, Conclusion: inspect.SeemsStuck, Demand: c.demand})
 			l.Expiry = inspect.Expiry{Never: true}
 			survey := surveyOf(s, 14*time.Second, asking("lock:a"), func(r *Run) { r.Traced = c.traced })
 			w := survey.writer()

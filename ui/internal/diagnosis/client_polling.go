@@ -9,13 +9,15 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// Some clients wait with commands that a trace cannot count as attempts, since dashboards, holders and counters send
-// them too. This file names their hosts as possible waiters of the named key. That changes no status.
+// Some clients wait with commands such as GET or INCR. A trace cannot count those as attempts, since dashboards,
+// holders and counters send them too. This file names their hosts as possible waiters of the named key, which changes
+// no status.
 
 // repeatedly is the least number of commands that show a loop.
 const repeatedly = 3
 
-// countsCommandsOn is true only of the key as it was typed.
+// countsCommandsOn reports whether the trace has counted all commands on this lock. It does so only for the key that
+// the user has typed.
 func (w Writer) countsCommandsOn(c Case) bool {
 	return w.Run.Literal == nil && slices.Contains(w.Run.Keys, c.Lock.ID.Key)
 }
@@ -42,7 +44,7 @@ func mayChangeHolder(c trace.CommandCount) bool {
 	return !isRead(c) && !isRewrite(c) && !c.Renews() && !c.OnlyInspects() && c.Name != "WATCH" && !c.IsEmptyCall()
 }
 
-// pollingHosts lists those that check the key more often than their own holds explain.
+// pollingHosts lists the hosts that read or rewrite the key more often than their own holds and renewals explain.
 func (w Writer) pollingHosts(c Case) []string {
 	commands := w.commandsOn(c)
 	if len(commands) == 0 {
@@ -54,7 +56,7 @@ func (w Writer) pollingHosts(c Case) []string {
 	for _, sent := range commands {
 		checksOwnToken := sent.Name == "GET" && sent.Host == holder
 		switch {
-		case isRead(sent) && !sent.Scripted && !checksOwnToken: // the replay explains the reads of scripts
+		case isRead(sent) && !sent.Scripted && !checksOwnToken: // package trace already interprets scripts
 			reads[sent.Host] += sent.Count
 		case isRewrite(sent):
 			rewrites[sent.Host] += sent.Count
@@ -72,10 +74,11 @@ func (w Writer) pollingHosts(c Case) []string {
 
 func (w Writer) hasPollingHosts(c Case) bool { return len(w.pollingHosts(c)) > 0 }
 
-// missesPollingHosts reports whether the lock was found by its name, so that its commands were not counted.
+// missesPollingHosts reports whether polling hosts would go unseen, because the user typed only a part of the lock's
+// key.
 func (c explainedLock) missesPollingHosts() bool { return c.Run.Literal != nil && c.Lock.OnRedis() }
 
-// possibleWaiters is "" without such hosts.
+// possibleWaiters counts the polling hosts for the evidence, or is "" if there are none.
 func (c explainedLock) possibleWaiters() text.Safe {
 	hosts := len(c.pollingHosts(c.Case))
 	return onlyIf(hosts > 0, "possibly ("+words.Plural(hosts, "host keeps", "hosts keep")+" polling the key)")

@@ -8,7 +8,8 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// No job runs on a proxy's host, so a check there finds a running holder gone. This file words that doubt.
+// The traced address of a holder may be that of a proxy. A user who looks for the job on that host does not find it,
+// and may take it for dead. This file warns of that.
 
 // mayBeBehindProxy reports whether the holder and all waiters come from one address. That is no sign of a proxy
 // if the servers and the holder all run on this machine.
@@ -32,7 +33,7 @@ func isLocal(addr string) bool {
 	return isUnixSocket || slices.Contains([]string{"127.0.0.1", "::1", "localhost"}, host)
 }
 
-// proxyCaveat precedes the advice to check the holder, or is "".
+// proxyCaveat is the warning that precedes the advice to check the holder, or is "".
 func (c explainedLock) proxyCaveat() text.Safe {
 	if !c.mayBeBehindProxy() {
 		return ""

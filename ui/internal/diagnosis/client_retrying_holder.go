@@ -9,9 +9,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A client that retries with the stored token waits for its own lock. It is running, and no other client blocks it.
+// A client that keeps trying to acquire a lock with the token that is already stored is waiting for its own lock. This
+// file has the answer about such a retrying holder.
 
-// retryingHolder returns that client. A leader may try to acquire the lock before each renewal, and is left out.
+// retryingHolder returns the waiter that is also the holder. It ignores a holder that renews, since a leader may try to
+// acquire the lock before each renewal.
 func (c explainedLock) retryingHolder() (holder who.Waiter, found bool) {
 	waiters := c.Run.Samples[c.Lock.ID.Key].Waiters
 	i := slices.IndexFunc(waiters, func(w who.Waiter) bool { return w.IsHolder })
@@ -21,7 +23,7 @@ func (c explainedLock) retryingHolder() (holder who.Waiter, found bool) {
 	return waiters[i], true
 }
 
-// holderRetries reports whether such a client is what the answer is about.
+// holderRetries reports whether a stuck or suspect lock has a retrying holder, which is then the verdict.
 func (c explainedLock) holderRetries() bool {
 	_, found := c.retryingHolder()
 	isSuspect := c.Class() == Suspect && !c.mayOverlap()
@@ -35,7 +37,7 @@ func (c explainedLock) holderRetriesSentence() text.Safe {
 	return verdict + onlyIf(others > 0, " It blocks "+words.Plural(others, "other client", "other clients")+".")
 }
 
-// withoutRetryingHolder removes the host of such a client from those that wait, unless it has other waiters.
+// withoutRetryingHolder removes the host of a retrying holder from the waiting hosts, unless it has other waiters too.
 func (c explainedLock) withoutRetryingHolder(hosts []string) (others []string, removed bool) {
 	holder, found := c.retryingHolder()
 	isNeighbour := func(w who.Waiter) bool { return w.Host() == holder.Host() && (!w.IsHolder || w.Count > 1) }
@@ -45,7 +47,8 @@ func (c explainedLock) withoutRetryingHolder(hosts []string) (others []string, r
 	return slices.DeleteFunc(hosts, func(host string) bool { return host == holder.Host() }), true
 }
 
-// afterOwnRetries offers no release, since the holder is running and may be at work in another thread.
+// afterOwnRetries is the step for a retrying holder. It offers no release, since that client is running and may be at
+// work in another thread.
 func (c explainedLock) afterOwnRetries() Step {
 	const causes = "It may not know that it has the lock, as after a restart, a lost reply or too few votes. " +
 		"Or it acquires the lock twice, or its threads share one token."

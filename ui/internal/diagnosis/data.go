@@ -13,8 +13,8 @@ import (
 
 // This file decides whether an answer treats its key as possible data.
 
-// mayBeData is the decision of the release that the answer prints. No trace settles it: a client that tries to lock a
-// record's own key sends the same commands, and the release of a similar key says nothing about this value.
+// mayBeData reports whether the user must check that the key is a lock before releasing it. It uses the rule of dlock
+// release. A trace cannot settle this, since a client that tries to lock a record's own key sends the same commands.
 func (c Case) mayBeData() bool {
 	return policy.NeedsCheck(c.Lock)
 }
@@ -24,8 +24,8 @@ func (c Case) dataWarning() text.Safe {
 	return onlyIf(c.mayBeData(), "First make sure in the code that this is a lock: data such as a daily key must not be deleted.")
 }
 
-// mustShowContent reports whether a release needs an answer that shows what the key stores. The warning is
-// enough for a mere token of a kind of key that clients release.
+// mustShowContent reports whether an answer may offer a release only if it shows what the key stores. The warning alone
+// is enough if the key stores only a token, and clients release similar keys.
 func (c Case) mustShowContent() bool {
 	isReleasedByClients := c.Usual.Released > 0 || !c.Lock.MayBeData()
 	return c.mayBePlainData() && (!isReleasedByClients || !c.storesMereToken())
@@ -35,14 +35,16 @@ func (c Case) storesMereToken() bool {
 	return !c.Lock.StoresRecord() && !dialect.NamedLikeSecret(c.Lock.ID.Key)
 }
 
-// mayShowUnasked reports whether polling has read the key's whole value, and a list would show it too.
+// mayShowUnasked reports whether an answer may print the key's value although the user has not named the key. That
+// holds for a plain token that dlock ls would show too.
 func (c Case) mayShowUnasked() bool {
 	owner, _ := c.Lock.Holder()
 	_, isMasked := dialect.Masked(owner.Token)
 	return c.Lock.Type == "string" && c.storesMereToken() && !isMasked
 }
 
-// contentHelps reports whether the key's own answer shows what it stores. That of a random token is only a hash.
+// contentHelps reports whether showing what the key stores helps the user to decide. A random token does not, since
+// only its hash would be shown.
 func (c Case) contentHelps() bool {
 	isReadable := func(o inspect.Owner) bool {
 		stored := dialect.Text(c.Lock.ID.Key, c.Lock.StoredToken(o.Token))
@@ -52,7 +54,8 @@ func (c Case) contentHelps() bool {
 	return c.mustShowContent() || c.mayBePlainData() && !isRandomToken
 }
 
-// mayBePlainData leaves out a library's collections, whose own release also wakes the waiters.
+// mayBePlainData is [Case.mayBeData], except for the collections of a known library. Those keep the library's own
+// release, which also wakes the waiters.
 func (c Case) mayBePlainData() bool {
 	return c.mayBeData() && policy.MayBePrivate(c.Lock)
 }
@@ -60,7 +63,8 @@ func (c Case) mayBePlainData() bool {
 // client is the lock's first holder.
 func (c Case) client() lockdesc.Client { return lockdesc.HoldersOf(c.Lock).First() }
 
-// releases has one command for all tokens of a split lock, or for all fields of an unknown hash.
+// releases returns the commands that release the lock. One command covers all tokens of a split lock, or all fields of
+// an unknown hash.
 func (c explainedLock) releases() cmdline.Releases {
 	isSplit := c.Lock.State == inspect.Split || c.Lock.Disputed()
 	if c.Lock.OnRedis() && isSplit || c.isWholeHash() {
@@ -69,10 +73,10 @@ func (c explainedLock) releases() cmdline.Releases {
 	return cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
 }
 
-// TokenReleases divides the release in an answer into a guarded command for each token, if it covers several and so
-// must prompt. It is nil for any other answer.
+// TokenReleases returns one release command for each token, if the answer's release covers several tokens. That release
+// must prompt, so scripts need these instead. It is nil for any other answer.
 func (w Writer) TokenReleases(c Case, a Answer) []text.Safe {
-	if !a.hasRelease() || c.Lock.IsUnknownHash() { // the fields of that have their own releases
+	if !a.hasRelease() || c.Lock.IsUnknownHash() { // each field of such a hash has its own release
 		return nil
 	}
 	whole := explainedLock{Writer: w, Case: c}.releases()
@@ -89,7 +93,7 @@ func (c Case) isWholeHash() bool {
 	return dialect.IsHashToken(owner.Token) && c.Lock.IsUnknownHash()
 }
 
-// removesStored reports whether the lock's release is that of the entries that its answer shows.
+// removesStored reports whether the answer offers to remove the entries that it shows, instead of a normal release.
 func (c explainedLock) removesStored() bool {
 	return c.mayBePlainData() && c.Run.Stored != nil && c.Run.Stored.key == c.Lock.ID.Key
 }

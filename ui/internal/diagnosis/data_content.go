@@ -19,26 +19,27 @@ import (
 // At most entriesShown entries are listed, and at most entriesOffered get a command.
 const entriesShown, entriesOffered = 5, 3
 
-// wholeValue is the name that picks the only entry of a key that is no collection.
+// wholeValue is the value of --entry that picks the whole content of a key that is no collection.
 const wholeValue = "value"
 
 // Stored is the content of the key that an answer explains.
 type Stored struct {
-	// Type is the key's, and Length the number of its entries, or 0 if it has one whole value.
+	// Type is the key's Redis type. Length is the number of its entries, or 0 if it is no collection.
 	Type   string
 	Length int64
-	// Entries has some of them, first those that are most likely locks.
+	// Entries describes some of the entries, first those that are most likely locks.
 	Entries []text.Safe
 
 	key, picked, problem string
 	expiry               inspect.Expiry
-	// offered has the first entries, each read as its release will read it.
+	// offered has the entries that get a release command, each read as that release will read it.
 	offered []*inspect.Lock
 	// hasLockContent says that an entry suggests a lock.
 	hasLockContent bool
 	// isRecord says that the key is a collection, a document, a URL or a long text.
 	isRecord bool
-	// shown has the values that Entries shows, by their masks. The rest of the answer must not hide those.
+	// shown maps the mask of each value that Entries shows in full to that value. The rest of the answer then shows it
+	// in full too.
 	shown map[string]string
 }
 
@@ -51,8 +52,8 @@ func (s *Stored) shownValue(key, token string) (value string, isShown bool) {
 	return value, isShown
 }
 
-// describe words an entry of the lock c, and notes if that shows its value. It does not mask the name of the holder,
-// which the rest of the answer has.
+// describe words an entry of the lock c, and records in s.shown if the text has its whole value. It does not mask the
+// name of the holder, since the rest of the answer shows that anyway.
 func (s *Stored) describe(c *Case, e rankedEntry, redact func(string) string) text.Safe {
 	isHolderName := func(o inspect.Owner) bool { return o.Called() == e.Value }
 	if e.raw.Type == "string" && e.Value != "" && slices.ContainsFunc(c.Lock.Owners, isHolderName) {
@@ -65,7 +66,7 @@ func (s *Stored) describe(c *Case, e rankedEntry, redact func(string) string) te
 	return words.RawEntry(e.raw, e.RawEntry, redact)
 }
 
-// RawReader reads a key raw. It returns nil after a failure.
+// RawReader reads the entries of a key without decoding a library's format. It returns nil after a failure.
 type RawReader func(dialect.RawRequest) *inspect.Lock
 
 // ReadStored sets Run.Stored, unless the explained key is missing or its ordinary answer says everything.
@@ -100,7 +101,7 @@ func (s *Survey) ReadStored(picked string, read RawReader, redact func(string) s
 	isSmall := max(stored.Length, int64(len(entries))) <= entriesOffered
 	for i, e := range entries[:min(len(entries), entriesShown)] {
 		if !isSmall && e.rank == rankOther && entries[0].rank != rankOther {
-			break // the data beside a likely lock
+			break // the remaining entries are data beside a likely lock
 		}
 		stored.Entries = append(stored.Entries, stored.describe(c, e, redact)+onlyOn(l, e.Item))
 		isLikeliest := e.rank == entries[0].rank && (e.rank != rankOther || isSmall)
@@ -119,14 +120,15 @@ func isCollection(l *inspect.Lock) bool {
 	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Raw() != nil && c.Raw().Length > 0 })
 }
 
-// problemLackingContent returns the problem that an overview explains, if its release needs nothing but its content.
+// problemLackingContent returns the first problem of an answer about all locks, if that answer can offer a release once
+// it shows the key's content. It is nil otherwise.
 func (s *Survey) problemLackingContent() *Case {
 	sets := s.Alike(s.Problems)
 	if len(sets) == 0 || len(sets[0]) > 1 {
 		return nil
 	}
 	c := explainedLock{Writer: s.plainWriter(), Case: *sets[0][0]}
-	if !c.needsNoName() || !c.mustShowContent() || !c.mayShowUnasked() {
+	if !c.getsStepsUnnamed() || !c.mustShowContent() || !c.mayShowUnasked() {
 		return nil
 	}
 	return &c.Case
@@ -171,7 +173,7 @@ type entryRank uint8
 const (
 	rankRequestedLock entryRank = iota
 	rankLockWord
-	rankRequested // by the user or by clients, which poll for results too
+	rankRequested // named by the user, or used by traced clients, which may be reading data
 	rankOther
 )
 
@@ -181,7 +183,8 @@ type rankedEntry struct {
 	rank entryRank
 }
 
-// collect describes the key, and returns the entries of all nodes in the order of their rank.
+// collect stores the key's type, length and expiry in s, and returns the entries of all nodes in the order of their
+// rank.
 func (s *Stored) collect(l *inspect.Lock, requested []string) (all []rankedEntry) {
 	seen := make(map[dialect.Item]bool)
 	for _, c := range l.Copies {
@@ -214,8 +217,8 @@ func (s *Stored) collect(l *inspect.Lock, requested []string) (all []rankedEntry
 	return all
 }
 
-// hasUnknownFormat is false for a known library's lock, whose own release or refusal applies, unless the
-// user has picked an entry that dlock may have overlooked.
+// hasUnknownFormat reports whether the answer needs the key's raw content. It is false for a known library's lock,
+// unless the user has picked an entry that dlock may have overlooked.
 func (c Case) hasUnknownFormat(isPicked bool) bool {
 	l := c.Lock
 	exists := slices.ContainsFunc(l.Copies, func(one inspect.Copy) bool { return one.Type != "" })
@@ -238,13 +241,15 @@ func (c Case) hasRelease() bool {
 	return err == nil && !c.Lock.IsUnknownHash() // each of its fields may be another lock
 }
 
-// looksLikeData reports whether neither its name nor its use makes a lock of a key that is no certain one.
+// looksLikeData reports whether a key is no certain lock, and either is named like data or has no name or use that
+// suggests a lock.
 func (c Case) looksLikeData() bool {
 	nothingSuggestsLock := !c.Suspect() && !c.mayBeLock()
 	return !c.Lock.Sure() && (nothingSuggestsLock || dialect.NamedLikeData(c.Lock.ID.Key))
 }
 
-// withStored adds the key's content to its ordinary answer, and the steps that this lacks.
+// withStored adds the key's content to its ordinary answer. It replaces the verdict and the steps if the key may be
+// data.
 func (c explainedLock) withStored(a Answer) Answer {
 	stored := c.Run.Stored
 	a.Stored = append([]text.Safe{stored.summary()}, stored.Entries...)
@@ -288,7 +293,8 @@ func (c explainedLock) withStored(a Answer) Answer {
 	return a
 }
 
-// storedEvidence states refused attempts under any name, since the traced commands alone read as writes that succeeded.
+// storedEvidence is the evidence about a key in an unknown format. It includes refused attempts even if the key is not
+// named like a lock, since the traced commands alone read like successful writes.
 func (c explainedLock) storedEvidence() (facts []Fact) {
 	if c.Lock.RefusedAttempts() > 0 {
 		facts = append(facts, Fact{AboutWaiting, c.waiting()})
@@ -311,7 +317,7 @@ func (s *Stored) summary() text.Safe {
 	return summary
 }
 
-// removeStored begins a release with what the user has to check.
+// removeStored returns the steps that remove the key or its entries. check says what the user must make sure of first.
 func (c explainedLock) removeStored(check text.Safe) []Step {
 	stored := c.Run.Stored
 	pick := Step{
@@ -374,19 +380,19 @@ func (c explainedLock) releaseWholeKey(check text.Safe) Step {
 	}
 }
 
-// withStoredDoubts adds to a check what speaks against removing anything from the key.
+// withStoredDoubts adds to the advice in check any reason against removing something from the key.
 func (c explainedLock) withStoredDoubts(check text.Safe) text.Safe {
 	if dialect.NamedLikeData(c.Run.Stored.key) {
 		check = "It is named like data, which must not be deleted. " + check
 	}
-	if c.ttlMoves() && !c.Holder.RenewedByWaiters {
+	if c.isTTLBeingReset() && !c.Holder.RenewedByWaiters {
 		check += " Clients keep resetting its TTL, as a running holder does."
 	}
 	return check
 }
 
-// ttlMoves reports whether clients keep resetting the named key's TTL.
-func (c explainedLock) ttlMoves() bool {
+// isTTLBeingReset reports whether clients keep resetting the named key's TTL.
+func (c explainedLock) isTTLBeingReset() bool {
 	return c.Lock.Renewals > 1 || c.Run.renewingHosts() > 0 || c.Holder.RenewedByWaiters
 }
 
@@ -395,7 +401,7 @@ func (c explainedLock) releaseEntries(check text.Safe) Step {
 	step := Step{Kind: StepRelease, Advice: c.withStoredDoubts(check)}
 	var notes []text.Safe
 	for i, l := range stored.offered {
-		r, noUndo := cmdline.ReleaseEntry(l, c.ttlMoves(), c.Snapshot.Target, c.Access)
+		r, noUndo := cmdline.ReleaseEntry(l, c.isTTLBeingReset(), c.Snapshot.Target, c.Access)
 		step.Commands = append(step.Commands, r.Commands...)
 		note := words.Join(" ", r.Note, r.Refusal)
 		if !slices.Contains(notes, note) {

@@ -12,25 +12,25 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A guess is a key that stays, and that only its name or a random value suggests to be a lock. Most are data, so it
-// is no suspect and gets no command. It is named all the same, since a dead lock can look just like that.
+// A guess is a key that stays, and that looks like a lock only by its name or by a random value. Most such keys are
+// data, so a guess is no suspect and gets no command. An answer still names it, since a dead lock can look the same.
 
-// guesses is what a survey of all locks knows of them.
+// guesses has the guesses of a survey of all locks.
 type guesses struct {
 	guessed []*Case
 	// MoreGuesses says that some keys with a lock word were not checked.
 	MoreGuesses bool
-	// UnreadGuesses has those of them whose read has failed.
+	// UnreadGuesses has the keys with a lock word whose read has failed.
 	UnreadGuesses []string
 }
 
-// isGuess is for a key that is neither a problem nor wanted by a client.
+// isGuess reports whether a key is a guess. The caller has ruled out that it is a problem, or that clients want it.
 func (s *Survey) isGuess(c Case) bool {
 	switch {
 	case s.Asked != nil, s.beganMeanwhile(c):
 		return false
 	case c.Lock.Isolated() && c.isQuiet():
-		// By default, redis-py's lock has no TTL, and its clients ask for it with GET.
+		// By default, redis-py's lock has no TTL and its clients check it with GET, so neither is a sign of data there.
 		isUsualOfLibrary := c.Lock.Confidence == dialect.Likely && c.Lock.Habits.Endless
 		return !isUsualOfLibrary && (c.Lock.Expiry.Never || s.isOnlyRead(c))
 	}
@@ -54,7 +54,8 @@ func (c Case) hasOnlyLockWord() bool {
 	return !ends && dialect.MentionsLock(l.ID.Key) && c.findingWithID(evidence.FindingDeclaredData) == nil
 }
 
-// AddUnlisted takes a read of a key that the snapshot lacks, and that the scan passed at a time.
+// AddUnlisted adds a key that polling does not list to the guesses, if it has a lock word and has stayed. scanned is
+// when the scan first saw its name.
 func (s *Survey) AddUnlisted(c Case, scanned time.Time) {
 	stays := !c.FreesItself || c.at.Sub(scanned) >= inspect.LongWait
 	if c.hasOnlyLockWord() && stays {
@@ -65,14 +66,15 @@ func (s *Survey) AddUnlisted(c Case, scanned time.Time) {
 // Guesses returns the keys that may be data or locks, the likeliest lock first.
 func (s *Survey) Guesses() []*Case {
 	slices.SortFunc(s.guessed, func(a, b *Case) int {
-		// An incident is recent, and most permanent values are old.
+		// A recently used key is the likelier lock, since an incident is recent and most permanent data is old.
 		youngerFirst := cmp.Compare(a.Lock.Idle.Value/time.Minute, b.Lock.Idle.Value/time.Minute)
 		return cmp.Or(a.guessRank()-b.guessRank(), youngerFirst, cmp.Compare(a.Lock.ID.Key, b.Lock.ID.Key))
 	})
 	return s.guessed
 }
 
-// guessRank puts a lock word before a random value, and the names of lockouts and metrics last.
+// guessRank is lowest for the likeliest lock: first a key with a lock word, then one with only a random value, and last
+// one that is named like data.
 func (c Case) guessRank() int {
 	switch {
 	case c.Lock.Has(inspect.Data):
@@ -105,7 +107,8 @@ func (s *Survey) GuessLine(v words.Voice) text.Safe {
 	return "Possible " + words.Verb(len(s.guessed), "lock", "locks") + ": " + names + "."
 }
 
-// unreadGuesses does not make the answer incomplete, since a healthy server can have any number of such keys.
+// unreadGuesses is the gap about the keys with a lock word that were not read. The answer stays complete, since a
+// healthy server can have any number of them.
 func (s *Survey) unreadGuesses(w Writer) Gap {
 	const mostNamed = 3
 	switch {

@@ -25,10 +25,10 @@ func (w Writer) isOnlyRead(c Case) bool {
 	if slices.ContainsFunc(w.commandsOn(c), isRead) {
 		return true
 	}
-	if w.countsCommandsOn(c) && len(w.Run.Commands) == 0 { // an exporter's reads reset the idle time too
+	if w.countsCommandsOn(c) && len(w.Run.Commands) == 0 { // an exporter may have reset the idle time
 		return false
 	}
-	if w.isLittleTraced() { // the accesses may be attempts that fell into its gaps
+	if w.isLittleTraced() { // the accesses may be attempts that the trace has missed
 		return false
 	}
 	traced := w.Run.Traced

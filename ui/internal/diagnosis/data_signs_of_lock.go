@@ -12,10 +12,10 @@ import (
 
 // A log names a lock by its resource, and that name is often the key of the record that the lock guards. A reader in a
 // hurry copies the last command, so a named key gets a release only if something suggests a lock. This file decides
-// that, and has the answer about any other key.
+// what does, and words the answer about a key without such a sign.
 
-// hasSignOfLock reports whether more than the user's question suggests that a stored key is a lock. That the key passes
-// for a lock or is a suspect does not: the question alone does that to any short value with a TTL that stays.
+// hasSignOfLock reports whether the name, the content or the use of a stored key suggests a lock. It is not enough that
+// the key is listed as a lock or a suspect, since naming any short value with a TTL has that effect.
 func (c explainedLock) hasSignOfLock() bool {
 	l := c.Lock
 	isNamedAsLock := dialect.MentionsLock(l.ID.Key) || l.Stated != nil
@@ -24,8 +24,8 @@ func (c explainedLock) hasSignOfLock() bool {
 	return !l.MayBeData() || isNamedAsLock || hasLockContent || isUsedAsLock && !c.differsFromAttempts()
 }
 
-// differsFromAttempts reports whether the key stores a record, and refuses clients that offer a plain value. None of
-// them has acquired it like that, so their use of it says nothing about what is stored.
+// differsFromAttempts reports whether the key stores a record, while its refused clients try to set a plain value. The
+// record is then no lock of theirs, so their attempts are no sign of a lock.
 func (c explainedLock) differsFromAttempts() bool {
 	return c.Run.Stored.isRecord && c.Run.Samples[c.Lock.ID.Key].TriedPlainValue && c.hasRefused()
 }
@@ -34,7 +34,7 @@ func (c explainedLock) hasRefused() bool {
 	return c.Demand.Certain() || c.Lock.RefusedAttempts() > 0 || c.Run.Samples[c.Lock.ID.Key].FailedAttempts > 0
 }
 
-// hasFormOfLock reports whether a key that passes for a lock has a library's format, or names its holder's process.
+// hasFormOfLock reports whether a key that is listed as a lock has a library's format, or names its holder's process.
 func (c Case) hasFormOfLock() bool {
 	holder, _ := c.Lock.Holder()
 	passesForLock := c.Lock.Sure() || c.Lock.Isolated()
@@ -66,12 +66,13 @@ func (e rankedEntry) suggestsLock() bool {
 	if e.raw.Type != "string" || dialect.NamedLikeSecret(e.raw.Key) || dialect.IsRawBytes(e.Value) {
 		return false
 	}
-	// Without this library, any text that is no name would count as a known format's token.
+	// Without the library Unknown, any text that is no name would count as the token of a known format.
 	unknown := dialect.Decoded{Library: dialect.Unknown}
 	return dialect.StoresRandomToken(dialect.Clues{Entry: dialect.Text(e.raw.Key, e.Value), Decoded: unknown})
 }
 
-// isLabel is false for a document or a sentence, which may have any word.
+// isLabel reports whether a text is short enough for a lock word in it to mean something. A document or a sentence may
+// contain any word.
 func isLabel(s string) bool {
 	const mostWords = 3
 	return !dialect.IsRecord(s) && len(strings.Fields(s)) <= mostWords
@@ -90,7 +91,7 @@ func (c explainedLock) asData(a Answer) Answer {
 	return a
 }
 
-// asPossibleData is [explainedLock.asData] for a key that passes for a lock by its value and TTL alone.
+// asPossibleData is [explainedLock.asData] for a key that looks like a lock by its value and TTL alone.
 func (c explainedLock) asPossibleData(a Answer) Answer {
 	if c.differsFromAttempts() {
 		return c.asMistakenRecord(a)
@@ -101,7 +102,7 @@ func (c explainedLock) asPossibleData(a Answer) Answer {
 	return a
 }
 
-// asMistakenRecord is [explainedLock.asData] for a record whose key the clients take for that of their lock.
+// asMistakenRecord is [explainedLock.asData] for a record whose key the clients use as their lock's key by mistake.
 func (c explainedLock) asMistakenRecord(a Answer) Answer {
 	const fix = "Check whether those clients lock the key of their data. If so, give the lock a key of its own."
 	a.Sentence = c.key + " looks like data: it stores a record, which differs from the plain value of the attempts that it has refused."
@@ -112,7 +113,8 @@ func (c explainedLock) asMistakenRecord(a Answer) Answer {
 
 func isAboutHold(f Fact) bool { return f.Topic == AboutHolder || f.Topic == AboutUsually }
 
-// ifItIsALock serves the locks that look just like data. It has no command that could be pasted unchanged.
+// ifItIsALock is the advice for the case that a key which looks like data is a lock after all. It has no command that
+// could be pasted unchanged.
 func (c explainedLock) ifItIsALock() text.Safe {
 	const condition = "If the application's code shows that it is a lock, "
 	stored := c.Run.Stored
@@ -128,18 +130,19 @@ func (c explainedLock) ifItIsALock() text.Safe {
 	case stored.problem != "":
 		return condition + "remove it with the program that created it: " + words.Prose(stored.problem) + "."
 	}
-	// Only its token selects it for a release.
+	// dlock release needs the token of such a key, and the answer for --entry prints it.
 	return condition + "repeat this with --entry " + wholeValue + " for its release."
 }
 
-// searchForLock has only a lead and a command. Applications often keep their locks in a database of their own.
+// searchForLock is the step that runs dlock why without a key. It points to another database if that has locks, since
+// applications often keep them in one of their own.
 func (c explainedLock) searchForLock() Step {
 	others := byLocks(c.Snapshot.Target.Databases)
 	if len(others) == 0 || others[0].Locks == 0 {
 		return Step{Lead: "To look for the lock that blocks your work:", Commands: c.command("why", nil)}
 	}
 	db := others[0].Number
-	// With the key, the answer for that database would lead back here unless it has a lock of that name.
+	// The command omits the key, since the answer about a key that the other database lacks would only lead back here.
 	all := c.Writer
 	all.Run.Keys = nil
 	there := all.inDatabase(db)

@@ -56,7 +56,7 @@ func wantIn(t *testing.T, got string, phrases ...string) {
 
 var (
 	blocking         = inspect.Status{Name: inspect.StatusBlocking}
-	unsure           = inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}
+	mayBlock         = inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}
 	split            = inspect.Status{Name: inspect.StatusSplit}
 	wanted           = inspect.Demand{Waiters: 3, Refused: 31, Hosts: 3, Sight: inspect.SightAll}
 	triedOnce        = inspect.Demand{Refused: 1, Hosts: 1, Sight: inspect.SightAll}

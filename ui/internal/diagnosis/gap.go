@@ -15,11 +15,12 @@ import (
 
 // Gap is something that could change the answer, and was not seen.
 type Gap struct {
-	// What follows the words "Not seen:".
+	// What follows the words "Not seen:" in the answer.
 	What text.Safe
-	// Cause is a clause for a headline. It is set only if the gap makes the answer incomplete.
+	// Cause says why dlock cannot tell whether work is stuck, as a clause for the headline. It is set only if the gap
+	// makes the answer incomplete.
 	Cause text.Safe
-	// Step closes the gap. It may be zero.
+	// Step tells the user how to see what is missing. It may be zero.
 	Step Step
 }
 
@@ -27,12 +28,12 @@ func (g Gap) isDecisive() bool { return g.Cause != "" }
 
 func (g Gap) hasCommand() bool { return len(g.Step.Commands) > 0 }
 
-// IsComplete reports whether "no problem" would be an answer, and not only a lack of evidence.
+// IsComplete reports whether dlock has seen enough to say that there is no problem. If not, dlock why exits with 8.
 func (s *Survey) IsComplete() bool {
 	return !slices.ContainsFunc(s.Gaps(s.plainWriter()), Gap.isDecisive)
 }
 
-// Gaps lists what was not seen, first what makes the answer incomplete.
+// Gaps lists what was not seen. The gaps that make the answer incomplete come first.
 func (s *Survey) Gaps(w Writer) []Gap {
 	before := []Gap{s.interruption(), s.outage(w), s.exporter()}
 	after := append([]Gap{
@@ -50,7 +51,8 @@ func (s *Survey) Gaps(w Writer) []Gap {
 	}
 
 	var decisive, others []Gap
-	// A check of a free key must not begin to fail because a healthy lock has a longer name.
+	// If the answer about the typed key is complete, it stays so. A script's check of a free key must not fail because
+	// another lock contains its name.
 	staysComplete := s.Literal != nil && s.Literal.IsComplete()
 	for _, g := range slices.Concat(before, []Gap{waiters}, after) {
 		if staysComplete {
@@ -65,8 +67,8 @@ func (s *Survey) Gaps(w Writer) []Gap {
 	return slices.Concat(decisive, s.doubtfulQuorum(), others)
 }
 
-// canFindMoreLocks reports whether a command closes a gap that may hide the stuck lock. A minority of
-// independent nodes hides none, since every quorum includes one of the others.
+// canFindMoreLocks reports whether the stuck lock may be in a gap, and that gap has a command. Unreadable nodes of a
+// Redlock do not count while a quorum is read, since each held lock is on one of those too.
 func (s *Survey) canFindMoreLocks(w Writer) bool {
 	relevant := *s
 	readsQuorum := s.Target.Quorum > 1 && s.Target.Up() >= s.Target.Needed()
@@ -137,7 +139,7 @@ func (s *Survey) unreadNodes() text.Safe {
 func (s *Survey) waiters() Gap {
 	reason := onlyIf(s.NoTrace != "", " ("+s.NoTrace+")")
 	const needTrace = "addresses, slow waiters, convoys, deadlocks and locks that look like data, which need MONITOR"
-	switch n := s.unverified; {
+	switch n := s.unseenWaiters; {
 	case n > 0 && s.Target.OnRedis():
 		return Gap{
 			What: "the waiters of " + words.Plural(n, "lock", "locks") + " without a usable idle time; " +
@@ -169,7 +171,7 @@ func (s *Survey) waiters() Gap {
 	return Gap{}
 }
 
-// isSearch reports whether the user has left it to dlock to find the locks, in a run that was not cut short.
+// isSearch reports whether the user has given neither a key nor a glob, and the run was not cut short.
 func (s *Survey) isSearch() bool {
 	wasCutShort := s.Stalled || s.Interrupted
 	return s.Asked == nil && len(s.Globs) == 0 && !wasCutShort
@@ -203,10 +205,11 @@ func (s *Survey) deniedKeys() Gap {
 	return Gap{what, "this user may not read all locks", repeat}
 }
 
-// unscannedKeys does not apply to a named lock, which is read whatever the scan does.
+// unscannedKeys is the gap about the keys that the scan has not reached. A named lock has none, since it is read
+// directly.
 func (s *Survey) unscannedKeys(w Writer) Gap {
 	scan := s.Scan
-	scan.Denied = 0 // a gap of its own
+	scan.Denied = 0 // deniedKeys reports those
 	scan.Misses = 0 // a lock that ends before a scan reaches it is not stuck
 	switch {
 	case s.Asked != nil:
@@ -227,7 +230,8 @@ func (s *Survey) unscannedKeys(w Writer) Gap {
 	return gap
 }
 
-// unlistedLocks is no reason to call the answer incomplete, since the server lists each lock that a client waits for.
+// unlistedLocks is the gap about the locks that an SQL server does not list. The answer stays complete, since the
+// server does list each lock that a client waits for.
 func (s *Survey) unlistedLocks() Gap {
 	i := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingUnlistedLocks })
 	if i < 0 || s.Asked != nil {
@@ -241,8 +245,8 @@ func (s *Survey) unlistedLocks() Gap {
 	return gap
 }
 
-// pollers does not make the answer incomplete: each blocked client is seen, and one that polls makes a
-// lock only a suspect.
+// pollers is the gap about the PostgreSQL sessions that this user cannot see. The answer stays complete: blocked
+// clients are still seen, and one that polls would only make a lock a suspect.
 func (s *Survey) pollers() Gap {
 	hidden := hiddenSessions(&s.Snapshot)
 	if hidden == nil {
@@ -264,7 +268,7 @@ func hiddenSessions(s *inspect.Snapshot) *inspect.NodeFinding {
 	return &s.Findings[i]
 }
 
-// limits is what no run of this length can see in the store.
+// limits is the gap about the kinds of locks that a normal run cannot find in this store.
 func (s *Survey) limits() Gap {
 	if !s.Target.OnRedis() {
 		mayBeUnread := s.Rows.Result == nil && (s.Asked == nil || s.IsMissing())

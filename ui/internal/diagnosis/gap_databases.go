@@ -10,16 +10,17 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// This file has the gaps for a server's other databases.
+// This file words what was not seen in a server's other databases.
 
-// IsInOtherDatabase reports whether the named key is missing here, and was found there.
+// IsInOtherDatabase reports whether the named key was found in another database than the inspected one.
 func (s *Survey) IsInOtherDatabase() bool {
 	return slices.ContainsFunc(s.Target.Databases, s.hasNamedKey)
 }
 
 func (s *Survey) hasNamedKey(db inspect.Database) bool { return slices.Contains(db.Found, s.Keys[0]) }
 
-// otherDatabases names those that have keys. Only names were seen there, so any of them may have locks.
+// otherDatabases is the gap about the other databases that have keys. dlock has seen only key names there, so any of
+// them may have locks.
 func (s *Survey) otherDatabases(w Writer) (gap Gap) {
 	others := slices.DeleteFunc(byLocks(s.Target.Databases), s.hasOnlyRetries)
 	switch {
@@ -30,10 +31,10 @@ func (s *Survey) otherDatabases(w Writer) (gap Gap) {
 		gap = s.keyInDatabase(w, others[slices.IndexFunc(others, s.hasNamedKey)].Number)
 	case s.namesNothing():
 		gap = s.nameInDatabases(w, others)
-	case s.Literal == nil && s.mayNameRecord(): // the answer stays complete, so that the check of a record passes
+	case s.Literal == nil && s.mayNameRecord(): // no Cause, so that a script's check of a record passes
 		gap.What = "locks with that name in " + listDatabases(others)
 	}
-	if s.NamesDatabase { // the others may be those of other applications
+	if s.NamesDatabase { // the other databases may belong to other applications
 		gap.Cause = ""
 	}
 	return gap
@@ -62,7 +63,7 @@ func (s *Survey) locksInDatabases(w Writer, others []inspect.Database) Gap {
 
 func (s *Survey) keyInDatabase(w Writer, db int) Gap {
 	what := "database " + words.Number(db) + ", where the key exists"
-	hasOtherCommand := s.mayNameRecord() && len(s.locksWithName()) > 0 // the step's command is then left out
+	hasOtherCommand := s.mayNameRecord() && len(s.locksWithName()) > 0 // the answer then omits this gap's command
 	if hasOtherCommand && !s.DatabaseInURL {
 		what += " (--db " + words.Number(db) + ")"
 	}
@@ -73,12 +74,12 @@ func (s *Survey) keyInDatabase(w Writer, db int) Gap {
 	}
 }
 
-// nameInDatabases is for a key that no database has, while a lock of that name was sought in only one.
-// It leaves the answer complete, so that the check of a free lock passes.
+// nameInDatabases is the gap for a key that no database has. Only the inspected one was searched for longer keys with
+// that name. The answer stays complete, so that a script's check of a free lock passes.
 func (s *Survey) nameInDatabases(w Writer, others []inspect.Database) Gap {
 	gap := Gap{What: "longer keys with that name in " + listDatabases(others)}
 	likeliest := slices.MinFunc(others, s.compareDatabases).Number
-	if s.NamesDatabase && !s.DatabaseInURL { // the user may have come from there, and a command would lead back
+	if s.NamesDatabase && !s.DatabaseInURL { // a command could lead back to the user's last run
 		gap.What += " (--db " + words.Number(likeliest) + ")"
 	} else {
 		gap.Step = w.inDatabase(likeliest)
@@ -93,7 +94,7 @@ func listDatabases(all []inspect.Database) text.Safe {
 	return words.Verb(len(all), "database ", "databases ") + listed
 }
 
-// inDatabase repeats the question for another database.
+// inDatabase is the step that repeats the user's dlock why for another database.
 func (w Writer) inDatabase(db int) Step {
 	number := words.Number(db)
 	if w.Run.DatabaseInURL {
@@ -118,7 +119,8 @@ func (s *Survey) hasOnlyRetries(db inspect.Database) bool {
 	return s.Asked == nil && db.Locks == 0 && slices.Contains(s.RetriedIn, db.Number)
 }
 
-// retriedDatabases leaves the answer complete, since a healthy standby sends the same attempts.
+// retriedDatabases is the gap about other databases in which traced clients keep trying to acquire a key. The answer
+// stays complete, since a healthy standby sends the same attempts.
 func (s *Survey) retriedDatabases(w Writer) Gap {
 	numbers := slices.Compact(slices.Sorted(slices.Values(s.RetriedIn)))
 	for _, db := range s.Target.Databases {

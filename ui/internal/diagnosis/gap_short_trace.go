@@ -7,9 +7,10 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// This file says that a trace has covered little of a run, and what helps.
+// This file says that a trace has covered only a small part of a run, and how to trace more.
 
-// isLittleTraced reports whether Redis was traced for less than half of the run. It is false without a run.
+// isLittleTraced reports whether Redis was traced for less than half of the run. It is false in the live view, which
+// has no run.
 func (w Writer) isLittleTraced() bool {
 	if w.Run.Began.IsZero() || !w.Snapshot.Target.OnRedis() {
 		return false
@@ -17,12 +18,13 @@ func (w Writer) isLittleTraced() bool {
 	return w.Run.Traced < w.Snapshot.At.Sub(w.Run.Began)/2
 }
 
-// butLittleTraced continues a sentence that would otherwise reassure, or is "".
+// butLittleTraced is a clause such as ", but clients were not traced", or "". It qualifies a sentence that would
+// otherwise reassure.
 func (w Writer) butLittleTraced() text.Safe {
 	return onlyIf(w.isLittleTraced(), ", but clients "+w.tracedShare())
 }
 
-// littleTracedNote is a sentence of its own, or "".
+// littleTracedNote says the same as butLittleTraced in a sentence of its own, or is "".
 func (w Writer) littleTracedNote() text.Safe {
 	return onlyIf(w.isLittleTraced(), "Clients "+w.tracedShare()+".")
 }
@@ -38,7 +40,8 @@ func (w Writer) tracedShare() text.Safe {
 const givePrefix = `If your locks have no word such as "lock" in their names, give their prefix, ` +
 	"as in dlock why 'billing:*'."
 
-// seeMoreClients is the step after a short trace. The prefix comes first, since it does not slow the server.
+// seeMoreClients is the step after a short trace. It advises a prefix before a larger sample budget, since only the
+// budget slows the server.
 func (s *Survey) seeMoreClients() Step {
 	if s.Count() > 0 {
 		return Step{}
@@ -50,7 +53,7 @@ func (s *Survey) seeMoreClients() Step {
 	return Step{Advice: words.Join(" ", onlyIf(s.isSearch(), givePrefix), budget)}
 }
 
-// This file has the steps for a server that lacks what a safe trace needs, such as RESET.
+// The rest of this file is about a server that lacks what a safe trace needs, such as RESET.
 
 const forcedTraceRisk = "dlock who --force traces this server without the safety checks: " +
 	"MONITOR can slow it, and can fill its memory if dlock is suspended."
@@ -63,8 +66,8 @@ func (w Writer) whoCommand(globs []string, length string) []text.Safe {
 	return w.command("who", globs, "--for", length)
 }
 
-// withForcedTrace adds the way to trace to the gap that the missing trace has left. Only the first command is
-// printed, so it adds none if one of the other gaps has one.
+// withForcedTrace adds the advice to use dlock who --force to the gap about the missing trace. An answer prints only
+// its first command, so the step gets none if one of the other gaps has one.
 func (s *Survey) withForcedTrace(w Writer, gap Gap, others []Gap) Gap {
 	if !s.TraceNeedsForce || gap.What == "" {
 		return gap

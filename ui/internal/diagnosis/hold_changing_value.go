@@ -11,16 +11,16 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// With INCR or GETSET, each refused attempt changes the value, and so do two holders that renew with a plain SET.
-// Polling takes that for a release and a new hold. This file has the answer about a named key whose trace shows that
-// there was no release. It raises no alarm, since a counter or a shared marker gets the same commands.
+// Some locks change their value without a release: each refused INCR or GETSET does that, and so do two holders that
+// renew with a plain SET. Polling takes each change for a new hold. This file has the answer about such a key. It
+// raises no alarm, since a counter or a shared marker gets the same commands.
 
 // IsOnlyRewritten reports whether a lock's value changes with no sign of a release.
 func (w Writer) IsOnlyRewritten(c Case) bool {
 	return c.Lock.Sure() && w.isRewritten(c) || w.isUntracedCount(c)
 }
 
-// isRewritten reports whether a trace shows that, also of a key that may be data.
+// isRewritten reports whether a trace shows that the value changes without a release. The key may be data too.
 func (w Writer) isRewritten(c Case) bool {
 	mayMissDeletion := w.isLittleTraced() || c.hasEvent(inspect.Released)
 	hasOtherVerdict := c.Class() == Problem || c.mayOverlap() || c.Lock.Muted
@@ -45,7 +45,7 @@ func (w Writer) isOverwritten(c Case) bool {
 	commands := w.commandsOn(c)
 	mayDelete := func(sent trace.CommandCount) bool { return mayEndHold(sent) && !isStore(sent) }
 	isOnlyStored := slices.ContainsFunc(commands, isStore) && !slices.ContainsFunc(commands, mayDelete)
-	// A trace also knows a release by SET 0.
+	// Several traced acquisitions show releases too, such as those that SET the value 0.
 	changesHands := c.Lock.Heard != nil && c.Lock.Heard.Acquisitions > 1
 	if !isOnlyStored || changesHands || c.wasFree() || c.anyHoldExpired() {
 		return false
@@ -62,10 +62,11 @@ func isStore(c trace.CommandCount) bool {
 	return slices.Contains([]string{"SET", "SETEX", "PSETEX", "MSET", "MSETEX"}, c.Name)
 }
 
-// mayEndHold excepts SETNX, which changes nothing while the key exists.
+// mayEndHold reports whether a command may end a hold. SETNX cannot, since it changes nothing while the key exists.
 func mayEndHold(c trace.CommandCount) bool { return mayChangeHolder(c) && c.Name != "SETNX" }
 
-// keepIncrementing shows changes that polling has missed. GETSET shows none, since it may write the same value.
+// keepIncrementing reports whether clients increment the key repeatedly, which changes its value even if polling misses
+// that. GETSET does not count, since it may write the same value.
 func keepIncrementing(commands []trace.CommandCount) bool {
 	increments := 0
 	for _, c := range commands {
@@ -83,8 +84,8 @@ func (c Case) isUnacquiredNumber() bool {
 	return err == nil && c.Lock.State == inspect.Held && !c.wasAcquired()
 }
 
-// seemsIncremented reports whether a held key that may store a number was seen to change, and to be neither acquired
-// nor free.
+// seemsIncremented reports whether a key's value has changed, although it was never seen to be acquired or free. The
+// value must be a number, or masked so that it may be one.
 func (c Case) seemsIncremented() bool {
 	if !c.valueChanged() || c.wasAcquired() || c.wasFree() || c.hasEvent(inspect.Released) {
 		return false
@@ -113,7 +114,8 @@ func (c Case) countEvents(kind inspect.EventKind) (count int) {
 
 const checkForNX = "If it is a lock, check that the code acquires it with NX, and renews it only if it has its own token."
 
-// rewritten leaves out the age and the usual hold time, which rest on the changing value.
+// rewritten is the answer about a lock whose value changes without a release. It omits the age and the usual hold time,
+// since polling has taken each change for a new hold.
 func (c explainedLock) rewritten() Answer {
 	if c.Run.Literal != nil {
 		const lead = "To see whether clients release it, give the whole key:"
@@ -144,7 +146,8 @@ func (c explainedLock) rewritten() Answer {
 	return answer
 }
 
-// withStepIfRewritten completes the answer about a possible lock that seems to change hands, and so has no step.
+// withStepIfRewritten adds a step to the answer about a possible lock whose value keeps changing. It would otherwise
+// have none, since the key seems to change hands.
 func (c explainedLock) withStepIfRewritten(a Answer) Answer {
 	isHeldLock := c.Lock.State == inspect.Held && !c.looksLikeData()
 	if len(a.Steps) > 0 || !isHeldLock || c.Lock.Muted {
@@ -162,7 +165,8 @@ func (c explainedLock) withStepIfRewritten(a Answer) Answer {
 	return a
 }
 
-// endRewritten has no command that a script could run: no token identifies the hold, so no release is guarded.
+// endRewritten is the step for a lock whose value keeps changing. It has no command, since no token identifies the
+// hold, and a release could remove a later one.
 func (c explainedLock) endRewritten() Step {
 	const check = "If work is stuck, make sure in the code that this is a lock, and that its holder is not running. "
 	var then text.Safe = "Then stop the clients that try it, and repeat this."
@@ -179,10 +183,10 @@ func (c explainedLock) endRewritten() Step {
 	return Step{Kind: StepCheck, Advice: check + then}
 }
 
-// Polling takes each INCR of a refused client for a new hold. This file has the answer about a lock that stores such
-// a count, if no trace shows whether clients release it.
+// The rest of this file is about a lock that stores a count, if no trace shows whether clients release it. Polling
+// takes each INCR of a refused client for a new hold.
 
-// KeepsChanging and neverFree follow the key.
+// KeepsChanging and neverFree are verdicts. In a sentence they follow the lock's key.
 const (
 	KeepsChanging = "keeps changing its value"
 	neverFree     = KeepsChanging + ", but was not seen to be free."
@@ -215,15 +219,16 @@ func (c Case) onlyCountsUp() bool {
 	return c.seemsIncremented() && !c.WasDeletedByOther() && !c.anyHoldExpired()
 }
 
-// CountSentence is what [OnlyCountsUp] shows of a lock.
+// CountSentence is the verdict on a lock for which [OnlyCountsUp] is true. subject stands for the lock.
 func CountSentence(subject text.Safe) text.Safe {
 	return subject + " " + neverFree + " It may be a busy lock, or a stuck one that each refused attempt changes."
 }
 
-// lacksCommands reports whether too few of the clients' commands were counted to show that none deletes a key.
+// lacksCommands reports whether the trace is missing, or too short to show that no client deletes a key.
 func (w Writer) lacksCommands() bool { return w.Run.Traced == 0 || w.isLittleTraced() }
 
-// untracedCount leaves out the age and the usual hold time, which rest on the changing value.
+// untracedCount is the answer about a rising count without a trace. It omits the age and the usual hold time, since
+// polling has taken each change for a new hold.
 func (c explainedLock) untracedCount() Answer {
 	facts := []Fact{{AboutWaiting, c.waiting()}, {AboutExpires, c.expires()}}
 	return Answer{

@@ -11,8 +11,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A lock whose holds end may still turn most of its clients away, and the hosts of a cron job that skip a run look the
-// same. This file has the verdict on such a lock: what was counted on its own key, with neither an alarm nor an all-clear.
+// This file words the verdict on a lock that changes hands. Such a lock may still refuse most of its clients, but so
+// does the lock of a healthy cron job. The verdict therefore only gives the counts of acquisitions and refusals.
 
 // tracedCounts is what a trace has counted on one key, and for how long.
 type tracedCounts struct {
@@ -20,7 +20,7 @@ type tracedCounts struct {
 	period                time.Duration
 }
 
-// countedVerdict follows the key.
+// countedVerdict says how often the lock changed hands and refused a client. In the sentence it follows the lock's key.
 func (c explainedLock) countedVerdict() text.Safe {
 	traced, isTraced := c.tracedCounts()
 	handovers := c.handovers(traced) + c.overwrites()
@@ -35,7 +35,7 @@ func (c explainedLock) countedVerdict() text.Safe {
 	return handovers + "; " + words.Plural(traced.refused, "attempt was", "attempts were") + " refused" + c.butLittleTraced()
 }
 
-// overwrittenHolds counts those of the traced holds whose token another one replaced while it was stored.
+// overwrittenHolds counts the traced holds whose token another client overwrote before a release.
 func (c Case) overwrittenHolds() (count int) {
 	for _, h := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Holds {
 		if h.Overwritten {
@@ -45,12 +45,13 @@ func (c Case) overwrittenHolds() (count int) {
 	return count
 }
 
-// onlySeemsHandedOver reports whether a lock that seems healthy has had such a hold.
+// onlySeemsHandedOver reports whether a lock seems healthy, although some of its holds were overwritten.
 func (c Case) onlySeemsHandedOver() bool {
 	return c.Conclusion == inspect.SeemsHealthy && c.overwrittenHolds() > 0 && !c.Lock.Muted
 }
 
-// overwriteNote is a sentence for the headline, or "". No list has these locks, since they raise no alarm.
+// overwriteNote is a sentence about overwritten holds for the headline, or "". Their locks raise no alarm, so no table
+// lists them.
 func (s *Survey) overwriteNote() text.Safe {
 	if len(s.overwritten) == 0 {
 		return ""
@@ -60,34 +61,38 @@ func (s *Survey) overwriteNote() text.Safe {
 	return "Holds of " + locks + " were overwritten before a release, as by a SET without NX."
 }
 
-// overwrites keeps such holds from passing for handovers. The trace lists only the latest holds.
+// overwrites is a clause that counts the overwritten holds, which would otherwise pass for handovers, or is "". The
+// count is a lower bound, since the trace keeps only the latest holds.
 func (c Case) overwrites() text.Safe {
 	n := c.overwrittenHolds()
 	return onlyIf(n > 0, ", but at least "+words.Plural(n, "hold was", "holds were")+" overwritten before a release")
 }
 
-// countsOfPossibleLock is "" unless a trace has seen the key acquired again, since data is written once too.
+// countsOfPossibleLock is the countedVerdict of a key that may be data. It is "" unless a trace has seen two
+// acquisitions, since data is written once too.
 func (c explainedLock) countsOfPossibleLock() text.Safe {
 	traced, _ := c.tracedCounts()
 	return onlyIf(traced.acquisitions > 1, c.countedVerdict())
 }
 
-// tracedCounts prefers the run's counts, since a lock drops its own some time after a hold.
+// tracedCounts returns the counts of the whole run if there are any. The lock itself keeps its counts only for a short
+// time after a hold.
 func (c explainedLock) tracedCounts() (counts tracedCounts, isTraced bool) {
 	sample := c.Run.Samples[c.Lock.ID.Key]
-	heard := c.Lock.Heard
+	ofLock := c.Lock.Heard
 	switch {
 	case c.Run.isOutsideTrace(c.Lock):
 		return counts, false
 	case sample.Heard > 0:
 		return tracedCounts{sample.Acquisitions, sample.FailedAttempts, sample.Heard}, true
-	case heard != nil:
-		return tracedCounts{heard.Acquisitions, heard.FailedAttempts, heard.For}, true
+	case ofLock != nil:
+		return tracedCounts{ofLock.Acquisitions, ofLock.FailedAttempts, ofLock.For}, true
 	}
 	return tracedCounts{sample.Acquisitions, sample.FailedAttempts, c.Run.Traced}, c.Run.Traced > 0
 }
 
-// handovers gives the trace's count, unless polling has seen more. Polling misses short holds.
+// handovers says how often the lock changed hands. It prefers the trace's count, since polling misses short holds,
+// unless polling has seen more.
 func (c explainedLock) handovers(traced tracedCounts) text.Safe {
 	isFree := c.Lock.State == inspect.Expired
 	freeNow := onlyIf(isFree, "is free now, and ")
@@ -112,7 +117,8 @@ func (c explainedLock) handovers(traced tracedCounts) text.Safe {
 	return "is held, and no new hold was seen" + inRun
 }
 
-// polledAcquisitions counts a new value only if it is another holder's. Where a trace has the commands, it knows better.
+// polledAcquisitions counts the acquisitions that polling has seen. A changed value counts only if it names another
+// holder, and if there is no trace, which would be more exact.
 func (c explainedLock) polledAcquisitions() (count int) {
 	for _, e := range c.Lock.History {
 		isNewHolder := e.Kind == inspect.HandedOver && !e.Hot() && c.lacksCommands() && c.provesNewHolder(e)
@@ -133,7 +139,8 @@ func (c explainedLock) polledAcquisitions() (count int) {
 	return max(count, len(tokens)-1)
 }
 
-// provesNewHolder ignores the digits of a Redis value, since a heartbeat or a refused attempt changes those too.
+// provesNewHolder reports whether a changed value belongs to another holder. It ignores the digits of a Redis value,
+// since a heartbeat or a refused attempt changes those too.
 func (c explainedLock) provesNewHolder(e inspect.Event) bool {
 	return !c.Lock.OnRedis() || withoutDigits(e.Token) != withoutDigits(e.Why().FromToken)
 }
@@ -149,10 +156,11 @@ func times(n int) text.Safe {
 	return text.Count(n) + " times"
 }
 
-// A free lock seems to change hands if others of its group do, or if clients queue for it. This file has the verdict on
-// one that no client was seen to hold, such as a semaphore that has lost its last permit.
+// A free lock can seem healthy only because others of its group change hands. The rest of this file is about one that
+// no client was seen to hold, such as a semaphore that has lost its last permit.
 
-// lacksKnownHold also looks at the lock's past, since a lock that has been free for a while has no last owner.
+// lacksKnownHold reports whether no poll or trace has ever seen a holder. It checks the lock's history too, since a
+// lock that has been free for a while no longer lists its last holder.
 func (c explainedLock) lacksKnownHold() bool {
 	l := c.Lock
 	hasTracedHold := l.Traced != nil && len(l.Traced.Holds) > 0 || len(c.Run.Samples[l.ID.Key].Holds) > 0
@@ -160,5 +168,5 @@ func (c explainedLock) lacksKnownHold() bool {
 	return !c.Run.wasHeld(l) && !c.wasAcquired() && !hasTracedHold && !hasPolledHold
 }
 
-// unacquiredVerdict follows the key.
+// unacquiredVerdict is the verdict on a lock without a known hold. In the sentence it follows the lock's key.
 const unacquiredVerdict text.Safe = "is free now, and no client was seen to acquire it"

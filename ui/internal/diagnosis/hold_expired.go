@@ -10,11 +10,12 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// A lock seems healthy if the holds of its group are released. This file has the answer for one whose own hold was not.
+// A lock seems healthy if the holds of its group are released. This file has the answer about such a lock if one of its
+// own holds has expired instead.
 
 // lastHoldExpired reports whether the latest hold that was seen to end has run to the end of its TTL.
 func (c Case) lastHoldExpired() bool {
-	const pollDelay = 2 * time.Second // within this time both may have seen the same end, and the trace is more exact
+	const pollDelay = 2 * time.Second // a poll this close may show the same end, and the trace is more exact
 	traced := c.lastTracedEnd()
 	polled := c.lastPolledEnd()
 	if polled.At.Sub(traced.End) < pollDelay {
@@ -22,7 +23,7 @@ func (c Case) lastHoldExpired() bool {
 	}
 	why := polled.Why()
 	hasExpired := polled.Kind == inspect.Ended || why.Has(inspect.CauseAfterExpiry)
-	// A hot lock has no event for each hold.
+	// A lock that changes hands faster than it is polled has no event for each hold.
 	return hasExpired && !why.Has(inspect.CauseMaybeRenewed) && !c.Lock.Hot()
 }
 
@@ -53,8 +54,8 @@ func (c Case) lastPolledEnd() inspect.Event {
 	return inspect.Event{}
 }
 
-// followsExpiry reports whether an expiry is the most that is known of a lock: it seems healthy only because other
-// holds were released, or it has no verdict and that hold has only just ended.
+// followsExpiry reports whether the verdict is about the lock's last hold, which has expired. That applies if the lock
+// seems healthy only because other holds were released, or if nothing else is known of it.
 func (c explainedLock) followsExpiry() bool {
 	l := c.Lock
 	if l.Habits.Lingers || !c.lastHoldExpired() {
@@ -63,14 +64,14 @@ func (c explainedLock) followsExpiry() bool {
 	beganInRun := !c.Run.Began.IsZero() && c.Age.Earliest.After(c.Run.Began)
 	hasNewHolder := l.State == inspect.Held && (c.changesHands() || beganInRun)
 	wasWanted := l.State == inspect.Expired && c.refusedInRun() > 0
-	isOpen := c.Conclusion == inspect.SeemsUndecided && l.Sure() && !l.Muted && !c.looksLikeData()
-	return c.Conclusion == inspect.SeemsHealthy || isOpen && (hasNewHolder || wasWanted)
+	hasNoVerdict := c.Conclusion == inspect.SeemsUndecided && l.Sure() && !l.Muted && !c.looksLikeData()
+	return c.Conclusion == inspect.SeemsHealthy || hasNoVerdict && (hasNewHolder || wasWanted)
 }
 
 // refusedInRun counts the failed attempts of the whole run, also those on earlier holds.
 func (c explainedLock) refusedInRun() int { return c.Run.Samples[c.Lock.ID.Key].FailedAttempts }
 
-// expiredVerdict follows the key.
+// expiredVerdict is the verdict on a lock whose last hold has expired. In the sentence it follows the lock's key.
 func (c Case) expiredVerdict() text.Safe {
 	if c.Lock.State == inspect.Expired {
 		return "is free now: its last hold expired without a release"
@@ -78,7 +79,8 @@ func (c Case) expiredVerdict() text.Safe {
 	return "has a new holder, after a hold expired without a release"
 }
 
-// onlyExpiries counts the lock's holds that have expired, if no client was seen to give one up, even late.
+// onlyExpiries counts the lock's traced holds that have expired. It is zero if any hold was released or deleted, even
+// after its expiry.
 func (c Case) onlyExpiries() (count int) {
 	if c.hasEvent(inspect.Released) {
 		return 0
@@ -94,20 +96,22 @@ func (c Case) onlyExpiries() (count int) {
 	return count
 }
 
-// mayNeverBeReleased reports whether all of the lock's holds expire. One expiry is more likely a crash, unless nothing
-// in its group is released either.
+// mayNeverBeReleased reports whether the application seems to let each hold expire. A single expiry is more likely a
+// crash, unless no lock of the group is released either.
 func (c Case) mayNeverBeReleased() bool {
 	expiries := c.onlyExpiries()
 	return expiries > 1 || expiries == 1 && c.Usual.Released == 0 && c.Demand.Any()
 }
 
-// queuesBehindExpiries reports whether that is why the lock is a convoy or a suspect, although it changes hands.
+// queuesBehindExpiries reports whether clients queue for a lock that changes hands, because each hold lasts until it
+// expires.
 func (c Case) queuesBehindExpiries() bool {
 	isQueueing := c.Suspect() && c.changesHands() && !c.losesHolds() && !c.wasJustUnblocked()
 	return (isQueueing || c.Status.Name == inspect.StatusConvoy) && c.mayNeverBeReleased()
 }
 
-// The times of holds that expire are those of the TTL, and say nothing about the work.
+// This is the advice for a lock whose holds all expire. Their length is that of the TTL, and says nothing about the
+// work.
 const (
 	checkForRelease text.Safe = "Check first whether the code releases the lock"
 	neverReleased   text.Safe = "Each hold that was seen to end has expired, so clients wait for its whole TTL, " +
@@ -118,7 +122,8 @@ func askForRelease() Step {
 	return Step{Kind: StepCheck, Advice: checkForRelease + ". " + neverReleased, Short: checkForRelease, Background: neverReleased}
 }
 
-// withReleaseQuestion begins the steps for a hold that lasts with that question, if the earlier ones have all expired.
+// withReleaseQuestion begins the steps with the advice to check that the code releases the lock, if all earlier holds
+// have expired.
 func (c explainedLock) withReleaseQuestion(steps []Step) []Step {
 	if !c.seemsNeverReleased() {
 		return steps
@@ -133,10 +138,11 @@ func (c Case) seemsNeverReleased() bool {
 	return c.onlyExpiries() > 1 && willExpire && c.Holder.WaitsFor == ""
 }
 
-// A run lists a lock that keeps clients waiting. If that hold expires, a longer run must not say less than a shorter one.
+// A lock that keeps clients waiting is a suspect. It stays one if that hold expires during the run, so that a longer
+// run does not report less than a shorter one.
 
-// hadBlockingHold reports whether a hold with a token has expired during the run, after it had kept clients retrying
-// for long enough to be listed. A throttle does that too, but mostly stores a constant.
+// hadBlockingHold reports whether a hold has expired during the run, after it had kept clients retrying for long. Holds
+// with a constant value do not count, since a rate limiter's key looks like that.
 func (s *Survey) hadBlockingHold(c Case) bool {
 	l := c.Lock
 	sampled := s.Samples[l.ID.Key]
@@ -150,7 +156,7 @@ func (s *Survey) hadBlockingHold(c Case) bool {
 	})
 }
 
-// asFormerBlocker makes a lock a suspect for that hold, and not for its present one.
+// asFormerBlocker makes a lock a suspect because of a blocking hold that has expired, whatever its present state is.
 func (c Case) asFormerBlocker() Case {
 	c.Conclusion = inspect.SeemsSuspect
 	c.Suspicion = Unusual

@@ -8,14 +8,15 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// This file has the signs of two holders. They come and go, so a run that misses them does not refute an earlier one.
+// This file has the signs of two holders at once, which is called an overlap. Such signs come and go, so a run that
+// sees none does not refute an earlier run.
 
 // showsOverlap reports whether this run has seen two holders, or a fault that would have allowed a second one.
 func (c Case) showsOverlap() bool {
 	return c.ReleasedLate || c.Status.Name == inspect.StatusTwoHolders || c.harmfulBug() != nil
 }
 
-// Overlaps returns the locks with such evidence, for [Run.EarlierOverlap] of a later run.
+// Overlaps returns the keys of the locks that show an overlap. A later run gets them as [Run.EarlierOverlap].
 func (s *Survey) Overlaps() (keys []string) {
 	for _, c := range slices.Concat(s.Problems, s.Suspects) {
 		if c.showsOverlap() {
@@ -25,7 +26,7 @@ func (s *Survey) Overlaps() (keys []string) {
 	return keys
 }
 
-// recallOverlap makes a suspect of the named lock if an earlier run has seen an overlap. It is no problem, since the
+// recallOverlap makes the named lock a suspect if an earlier run has seen an overlap. It is no problem, since the
 // second holder may have been stopped since.
 func (s *Survey) recallOverlap() {
 	c := s.Asked
@@ -35,7 +36,7 @@ func (s *Survey) recallOverlap() {
 	c.earlierOverlap = s.EarlierOverlap
 	c.Conclusion = inspect.SeemsSuspect
 	c.Suspicion = Unusual
-	c.missing = c.missing && s.renewingHosts() > 0 // the answer about those hosts says more
+	c.missing = c.missing && s.renewingHosts() > 0 // hosts that renew a missing key have their own answer
 }
 
 // mayOverlap reports whether the lock is a suspect because it may have had two holders.
@@ -43,7 +44,7 @@ func (c Case) mayOverlap() bool {
 	return c.Conclusion == inspect.SeemsSuspect && (c.ReleasedLate || !c.earlierOverlap.IsZero())
 }
 
-// overlapVerdict follows the key.
+// overlapVerdict is the verdict on a lock that may have had two holders. In the sentence it follows the lock's key.
 func (c explainedLock) overlapVerdict() text.Safe {
 	if c.ReleasedLate {
 		return "may have had two holders at once: a client released it after another had deleted it"
@@ -65,8 +66,8 @@ func (c explainedLock) overlapSteps() []Step {
 	return append(steps, c.endHold()...)
 }
 
-// losesHolds reports whether the lock is a suspect for a hold that has expired or was taken over, and not for its
-// present one.
+// losesHolds reports whether the lock is a suspect because an earlier hold has expired or was taken over, and not
+// because of its present hold.
 func (c Case) losesHolds() bool {
 	return c.hadUnreleasedHold() && c.Conclusion == inspect.SeemsSuspect && (c.changesHands() || c.blockedEarlier)
 }
@@ -96,7 +97,8 @@ func (c explainedLock) afterExpiredHold() Step {
 	return step
 }
 
-// WasDeletedByOther reports whether a trace shows such a hold. That raises no alarm, but is not healthy either.
+// WasDeletedByOther reports whether a trace shows that a client has deleted another client's hold. That raises no
+// alarm, but is not healthy either.
 func (c Case) WasDeletedByOther() bool {
 	return c.Lock.Traced != nil && slices.ContainsFunc(c.Lock.Traced.Holds, inspect.TracedHold.DeletedByClient)
 }

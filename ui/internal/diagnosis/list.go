@@ -38,8 +38,8 @@ func (s *Survey) rowGroupOf(l *inspect.Lock) rowGroup {
 	return rowGroup{ofKey: s.groupOf(l), ofName: dialect.GroupOf(KnownName(l))}
 }
 
-// Alike splits locks into those of one group that have one problem or one suspicion. It keeps their order,
-// and leaves out those that their leak stands for.
+// Alike splits locks into sets that can share a row: those of one group with the same problem or the same suspicion. It
+// keeps their order. Of a leak it keeps only the lock that stands for it.
 func (s *Survey) Alike(cases []*Case) (sets [][]*Case) {
 	type kind struct {
 		group     rowGroup
@@ -76,9 +76,9 @@ func (w Writer) ProblemList(sets [][]*Case) List {
 	return list
 }
 
-// SuspectList lists the suspects of a survey, which must have some, under its headline. Quiet, renewed and young locks are
-// common on a healthy system, so each of these kinds gets one row for a group, and at most few rows.
-// Up to spare groups of quiet locks get a second row.
+// SuspectList returns the table of suspects, with the headline as its title. The survey must have some. Quiet, renewed
+// and young locks are common on a healthy system, so they get one row for a group, and each of these kinds at most few
+// rows. Up to spare groups of quiet locks get a second row.
 func (s *Survey) SuspectList(w Writer, few, spare int) (list List) {
 	const mostRows, mostOfGroup = 20, 3
 	var rows [NoSuspicion]int
@@ -103,20 +103,21 @@ func (s *Survey) SuspectList(w Writer, few, spare int) (list List) {
 	return list
 }
 
-// suspectStep names the first suspect only if the evidence singles it out. It is zero if the answer has
-// a better command.
+// suspectStep is the step after the table of suspects. It names the first one only if the evidence singles it out. It
+// is zero if the answer has a better command.
 func (s *Survey) suspectStep(w Writer) Step {
 	first := s.Suspects[0]
 	outlastsOthers := func(c *Case) bool { return c.OutlastsSimilar }
 	standsOut := first.OutlastsSimilar && !slices.ContainsFunc(s.Suspects[1:], outlastsOthers)
-	isCommon := first.Suspicion >= Quiet && !standsOut // on a healthy system
+	isCommon := first.Suspicion >= Quiet && !standsOut // a healthy system has such suspects too
 	mayBeLeader := first.Suspicion == Renewing || first.Suspicion == Young && first.expiresOrRenewsSoon()
-	// A leader before its first renewal is wanted too, and the stuck lock may be among those that were not scanned.
+	// Finishing the scan comes first: this suspect may be a leader before its first renewal, and the stuck lock may not
+	// have been scanned yet.
 	yieldsToScan := s.AwaitsLockNames() && !first.isUnusual()
 	switch {
 	case isCommon && len(s.Rows.Suspects()) > 0, (isCommon || yieldsToScan) && s.canFindMoreLocks(w):
 		return Step{}
-	case isCommon && len(s.Suspects) > 1, mayBeLeader: // a leader must not be stopped on dlock's word
+	case isCommon && len(s.Suspects) > 1, mayBeLeader: // a command for a leader could get it stopped
 		return Step{Lead: "If you know that work is stuck behind one:", Commands: w.Why("KEY")}
 	case len(s.Suspects) == 1:
 		return w.askAbout(*first, "this lock")
@@ -124,7 +125,8 @@ func (s *Survey) suspectStep(w Writer) Step {
 	return w.askAbout(*first, "the first lock")
 }
 
-// SuspectLine is all that an answer with a problem says of its suspects, or "". It leaves out the groups that leak.
+// SuspectLine is one line about the suspects, for an answer that has a problem, or is "". It leaves out the groups that
+// leak.
 func (s *Survey) SuspectLine(v words.Voice) text.Safe {
 	others := slices.DeleteFunc(slices.Clone(s.Suspects), func(c *Case) bool {
 		return s.leaks[s.groupOf(c.Lock)] != nil
@@ -188,15 +190,16 @@ func statusCell(c Case, d lockdesc.Description) text.Safe {
 	if bug != nil && !c.Status.Problem() {
 		return text.Capitals(bug.ID) + onlyIf(bug.Unconfirmed, "?")
 	}
-	// A key that polling has never found has this status too, although each of its short holds may have been released.
+	// A key that polling has never found has the status EXPIRED too, although each of its short holds may have been
+	// released.
 	if d.Status.Name == inspect.StatusExpired && !c.lastHoldExpired() {
 		return "FREE"
 	}
 	return d.StatusCell()
 }
 
-// holderCell has the names that dlock ls shows, with the holder's state if that is a warning sign. Without a name or
-// a masked value it has only the state.
+// holderCell is the cell for the HOLDER column. It has the names that dlock ls shows, and the holder's state if that is
+// a warning sign. If no holder has a name or a masked value, it has only the state.
 func (w Writer) holderCell(c Case, holders lockdesc.Holders) text.Safe {
 	h := c.Holder
 	names := holders.Cell(w.format())

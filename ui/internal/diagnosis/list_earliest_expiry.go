@@ -5,10 +5,12 @@ import (
 	"time"
 )
 
-// Each refused attempt resets a key's idle time, so the quiet lock that blocks work can seem the youngest of its
-// group, and only its TTL shows its age. It gets a second row and not the first, since a group's TTLs may differ.
+// Each refused attempt resets a key's idle time, so the lock that blocks work can seem the youngest of its group. Only
+// its earlier expiry then shows its age. This file gives such a lock a second row for its group. It does not get the
+// first row, since the TTLs in a group may differ.
 
-// hidesEarlierExpiry reports whether a lock of a set expires well before the first one, which has the set's row.
+// hidesEarlierExpiry reports whether some lock of a set expires well before the set's first lock, which is the one with
+// a row.
 func hidesEarlierExpiry(set []*Case) bool {
 	const leastLead = time.Minute
 	first := set[0].Lock.Expiry.At
@@ -29,7 +31,7 @@ func earliestExpiry(set []*Case) (earliest int) {
 	return earliest
 }
 
-// withEarliestExpirySecond reorders a set that [hidesEarlierExpiry].
+// withEarliestExpirySecond returns a copy of a set in which the lock that expires first is in second place.
 func withEarliestExpirySecond(set []*Case) []*Case {
 	i := earliestExpiry(set)
 	return slices.Concat(set[:1], set[i:i+1], set[1:i], set[i+1:])

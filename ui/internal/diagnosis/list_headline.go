@@ -8,10 +8,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A survey with suspects looks the same on a healthy system and in an incident. Its headline therefore has only what
-// dlock saw and what it cannot see, and neither alarms nor reassures.
+// A list of suspects looks the same on a healthy system and in an incident. Its headline therefore says only what dlock
+// saw and what it cannot see, without an alarm or an all-clear.
 
-// Headline opens a survey of all locks that has no problem. It introduces the list of suspects, if there is one.
+// Headline is the first paragraph of an answer about all locks, if none has a problem. It introduces the list of
+// suspects, if there is one.
 func (s *Survey) Headline() text.Safe {
 	overlap := onlyIf(s.FollowsOverlap, "A risk of two holders was found recently.")
 	return s.plainWriter().withDatabase(words.Join(" ", overlap, s.evictionNote(), s.overwriteNote(), s.headlineOfRun()))
@@ -56,7 +57,8 @@ func (s *Survey) headlineOfRun() text.Safe {
 	return noProblem + " was seen on " + words.Plural(s.Checked, "lock", "locks") + w.butLittleTraced() + "."
 }
 
-// noCauseFound precedes what most healthy systems have, which a reader would otherwise take for the finding.
+// noCauseFound opens a headline about things that most healthy systems have, such as leaders. Without it a reader would
+// take those for the cause.
 func (s *Survey) noCauseFound(followsWarning bool) text.Safe {
 	length := text.Brief(s.Elapsed())
 	if s.HasOnePoll() {
@@ -65,7 +67,7 @@ func (s *Survey) noCauseFound(followsWarning bool) text.Safe {
 	return "No " + onlyIf(followsWarning, "other ") + "cause was found in " + length + "."
 }
 
-// suspectFacts is a sentence about the suspects, or else about the rows that stayed held. It is "" without either.
+// suspectFacts is a sentence about the suspects, or else about the SQL rows that stayed held. It is "" without either.
 func (s *Survey) suspectFacts() text.Safe {
 	n := len(s.Suspects)
 	rows := len(s.Rows.Suspects())
@@ -78,7 +80,7 @@ func (s *Survey) suspectFacts() text.Safe {
 	locks := words.Plural(n, "lock", "locks")
 	allQuiet := !some(func(c *Case) bool { return !c.isQuiet() })
 	allCommon := !some(func(c *Case) bool { return c.Suspicion < Quiet })
-	// A leader is counted apart, since it is meant to stay, and its standbys are meant to be refused.
+	// Leaders are counted separately, since they are meant to keep their locks and to refuse their standbys.
 	others := slices.DeleteFunc(slices.Clone(s.Suspects), func(c *Case) bool { return c.isPlainLeader() })
 	leaders := n - len(others)
 	andLeaders := onlyIf(leaders > 0, " "+renewedFact(words.Plural(leaders, "other lock", "other locks"), leaders))
@@ -108,7 +110,7 @@ func renewedFact(locks text.Safe, n int) text.Safe {
 }
 
 func cannotSeeHoldersOf(cases []*Case) text.Safe {
-	// A store ends the lock of a session with that session.
+	// A lock that ends with its session shows that this session still exists.
 	isAlive := func(c *Case) bool { return c.Holder.Alive() || c.Lock.Habits.Session }
 	return cannotSeeHolders(len(cases), slices.ContainsFunc(cases, isAlive))
 }
@@ -116,7 +118,8 @@ func cannotSeeHoldersOf(cases []*Case) text.Safe {
 // suspectsOnlyLeaders reports whether there are suspects, and each is a [Case.isPlainLeader].
 func (s *Survey) suspectsOnlyLeaders() bool { return s.suspectsOnly(Case.isPlainLeader) }
 
-// hasOnlyUnlikelySuspects also accepts the keys that may be data, and are listed only because they stay.
+// hasOnlyUnlikelySuspects reports whether each suspect is a leader, or a possible lock that is listed only because it
+// stays.
 func (s *Survey) hasOnlyUnlikelySuspects() bool {
 	return s.suspectsOnly(func(c Case) bool { return c.isPlainLeader() || c.isQuiet() && !c.Lock.Sure() && !c.isUnusual() })
 }
@@ -128,7 +131,8 @@ func (s *Survey) suspectsOnly(meets func(Case) bool) bool {
 
 // isPlainLeader reports whether a lock is renewed on time, with no sign that it should have ended.
 func (c Case) isPlainLeader() bool {
-	// A leaked watchdog renews on time too. Only in an election is a queue known to consist of standbys.
+	// A leaked watchdog renews on time too, so a queue may be blocked work. Only an election's queue is known to
+	// consist of standbys.
 	mayBlockWork := c.Demand.Queued && c.Lock.Kind != dialect.Election
 	return c.isRenewingLeader() && c.Holder.Renews() && !c.isUnusual() && !mayBlockWork
 }

@@ -6,7 +6,7 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// The notes on suspects and other holds, in dlock why and in the live view.
+// These are the texts of the NOTE column for suspects and other holds, in dlock why and in the live view.
 const (
 	NoteNoTTL        text.Safe = "no TTL"
 	NoteLeader       text.Safe = "leader?"
@@ -45,7 +45,7 @@ func (c Case) Note() text.Safe {
 	case c.Standing == inspect.Lapsed:
 		return noteNotRenewed
 	case c.Standing == inspect.AgeUnknown && c.Suspicion != Unusual:
-		return c.noteOnAge()
+		return c.ageNote()
 	case c.Standing == inspect.WithinLimit && c.Suspicion == Young:
 		return noteWithinLimit
 	case c.losesHolds() && c.TakenOver: // its deadline is in its value, so it has no TTL by design
@@ -66,8 +66,8 @@ func (c Case) Note() text.Safe {
 	return noteHeld
 }
 
-// noteOnAge is for a hold that may be older than its limit. Its row may show an estimate.
-func (c Case) noteOnAge() text.Safe {
+// ageNote is the note on a hold that may be older than its stated limit.
+func (c Case) ageNote() text.Safe {
 	if c.Age.Estimated.IsZero() {
 		return noteAgeUnknown
 	}

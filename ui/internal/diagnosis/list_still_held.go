@@ -12,10 +12,10 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// An answer without a problem also shows the holds against which it has no evidence, as dlock ls would. A lock whose
-// waiters only read it, increment it or try it rarely is among those.
+// An answer without a problem also has a table of the locks that stay held, but are no suspects. The stuck lock may be
+// among them, since a trace misses waiters that only read it, increment it or try it rarely.
 
-// staysHeld is for a key that the survey names nowhere else.
+// staysHeld reports whether a key belongs in that table. The caller has ruled out all other lists.
 func (s *Survey) staysHeld(c Case) bool {
 	l := c.Lock
 	mayBeLock := l.Companion == nil && !l.Has(inspect.Data)
@@ -33,7 +33,8 @@ func (s *Survey) hasPossibleLocks() bool {
 	return len(s.guessed) > 0 || slices.ContainsFunc(s.OtherHolds, func(l *inspect.Lock) bool { return !l.Sure() })
 }
 
-// Held has the groups of a survey's other holds and guesses, in the order of their rows.
+// Held has the keys for the table of locks that are still held, by group and in the order of its rows. They are a
+// survey's [Survey.OtherHolds] and [Survey.Guesses].
 type Held []*heldGroup
 
 type heldGroup struct {
@@ -45,15 +46,16 @@ type heldGroup struct {
 	guessIndex int
 }
 
-// rowPriority decides which groups get a row if not all can, the highest first. Permanent values are older than any
-// incident, so the oldest possible locks must not take all rows.
+// rowPriority decides which groups get a row if there is no room for all, the highest first. Age alone would give all
+// rows to permanent data, which is older than any incident.
 type rowPriority uint8
 
 const (
 	priorityOther rowPriority = iota
-	// A key whose value changes has no age, and so would come after all old flags.
+	// priorityChanging is for a key whose value keeps changing. It has no age, and would otherwise come last.
 	priorityChanging
-	// The most recent keys may only have lost their age to a read, so the next is the youngest that has one.
+	// priorityYoungest is for the youngest possible lock that has an age. The most recently used keys may seem new only
+	// because a read has reset their idle time.
 	priorityYoungest
 	priorityCertain
 	priorityRecent
@@ -63,25 +65,26 @@ type heldKey struct {
 	lock  *inspect.Lock
 	group rowGroup
 	rank  heldRank
-	// age is that when the run began. A shorter one shows only when dlock found the key.
+	// age is the hold's age at the start of the run. It is zero for a hold that is only known from this run.
 	age                           time.Duration
 	isGuess, renews, changesValue bool
 }
 
-// heldRank comes before the age, since old flags would otherwise hide a dead lock.
+// heldRank orders the rows by how certain it is that a key is a lock. It counts before the age, since old flags would
+// otherwise hide a dead lock.
 type heldRank int
 
 const (
 	heldCertain heldRank = iota
 	heldPossible
-	heldUnlisted // by dlock ls; [Case.guessRank] is added to it
+	heldUnlisted // a key that dlock ls does not list; [Case.guessRank] is added to this rank
 )
 
 func (a heldKey) compare(b heldKey) int {
 	return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.age, a.age), cmp.Compare(a.lock.ID.Key, b.lock.ID.Key))
 }
 
-// Held is empty if the survey has a problem, or is about a named lock.
+// Held returns the keys for that table. It is empty if the survey has a problem, or is about a named lock.
 func (s *Survey) Held() Held {
 	if s.Count() > 0 {
 		return nil
@@ -126,7 +129,8 @@ func (groups heldGroups) add(key heldKey) {
 	group.keys = append(group.keys, key)
 }
 
-// preferRecent takes the keys of [Survey.Guesses], which has the most recently used first.
+// preferRecent raises the priority of the groups whose keys were used most recently. guessed is in the order of
+// [Survey.Guesses].
 func (groups heldGroups) preferRecent(guessed []heldKey) {
 	const mostRecent = 3
 	guessed = slices.DeleteFunc(guessed, func(key heldKey) bool { return key.lock.Has(inspect.Data) })
@@ -169,7 +173,8 @@ func (s *Survey) guessedKeyOf(c Case) heldKey {
 	return key
 }
 
-// List has at most so many rows, one for a group. rest is about the other groups, and zero if there are none.
+// List returns the table, with one row for a group and at most the given number of rows. rest describes the groups that
+// have no row, and is zero if there are none.
 func (h Held) List(w Writer, rows int) (list List, rest HeldRest) {
 	list.Title = "Still held, but not seen to block work; dlock why KEY" + w.databaseOption() + " explains each:"
 	byPriority := slices.SortedStableFunc(slices.Values(h), func(a, b *heldGroup) int {
@@ -192,18 +197,18 @@ func (h Held) List(w Writer, rows int) (list List, rest HeldRest) {
 	return list, HeldRest{count: list.Omitted, likeliest: omitted.likeliestKeys(w), where: omitted.whereListed(w)}
 }
 
-// row has no holder, since the value may be data.
+// row returns the group's row. It names no holder, since the value may be data.
 func (g *heldGroup) row(w Writer) Row {
 	row := w.briefRow(g.first.lock)
 	row.Others = len(g.keys) - 1
-	row.Note = g.first.note(w.Snapshot.At)
+	row.Note = g.first.rowNote(w.Snapshot.At)
 	if g.first.changesValue {
 		row.Age = "?" // only that of the last value is known
 	}
 	return row
 }
 
-func (a heldKey) note(now time.Time) text.Safe {
+func (a heldKey) rowNote(now time.Time) text.Safe {
 	switch {
 	case a.changesValue:
 		return noteChanges
@@ -228,11 +233,11 @@ type HeldKey struct {
 	Note   text.Safe
 }
 
-// Keys returns those of all groups, in the order of the rows.
+// Keys returns the keys of all groups, in the order of the rows.
 func (h Held) Keys(now time.Time) (all []HeldKey) {
 	for _, group := range h {
 		for _, key := range slices.SortedFunc(slices.Values(group.keys), heldKey.compare) {
-			one := HeldKey{Lock: key.lock, Renews: key.renews, Note: key.note(now)}
+			one := HeldKey{Lock: key.lock, Renews: key.renews, Note: key.rowNote(now)}
 			if !key.changesValue {
 				one.Age = lockdesc.AgeOf(key.lock, now).Age
 			}
@@ -242,8 +247,8 @@ func (h Held) Keys(now time.Time) (all []HeldKey) {
 	return all
 }
 
-// This file has the line after the table of held locks. It names the likeliest possible locks that have no row, since
-// old flags and healthy locks can take all rows.
+// The rest of this file has the line after the table. It names the likeliest possible locks that have no row, since old
+// flags and healthy locks can take all rows.
 
 // HeldRest is about the groups that have no row in the table of held locks.
 type HeldRest struct {
@@ -252,8 +257,8 @@ type HeldRest struct {
 	where     text.Safe
 }
 
-// Lines has only the names that fit into lines of this width. The commands follow them on the same line, or on
-// a second one if mayAddLine. Without a name there is one line, whatever its width.
+// Lines words the omitted groups, with as many keys as fit into this width. The commands that list the rest follow on
+// the same line, or on a second one if mayAddLine. If no key fits, the result is one line of any width.
 func (r HeldRest) Lines(width int, mayAddLine bool) []text.Safe {
 	if r.count == 0 {
 		return nil
@@ -282,7 +287,7 @@ func (r HeldRest) Lines(width int, mayAddLine bool) []text.Safe {
 
 const suchAs = ", such as "
 
-// likeliestKeys has one key of a group, in the order of [Survey.Guesses].
+// likeliestKeys returns one key from each of the first few groups, in the order of [Survey.Guesses].
 func (h Held) likeliestKeys(w Writer) (keys []text.Safe) {
 	const mostNamed = 2
 	guessed := slices.DeleteFunc(slices.Clone(h), func(g *heldGroup) bool { return g.likeliest == nil })

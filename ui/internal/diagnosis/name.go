@@ -11,8 +11,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// Logs and code show a lock's name without the prefix that its library adds, and the record that the lock guards often
-// has that name as its key. This file decides which locks such a name stands for.
+// Logs and code show a lock's name without the prefix that its library adds. The record that the lock guards often has
+// the same name as its key. This file decides which locks the user means by such a name.
 
 // ByName returns the survey of the locks that the named key stands for, or s itself if there are none.
 // lastOverlap gives [Run.EarlierOverlap] for a key.
@@ -32,12 +32,13 @@ func (s *Survey) ByName(lastOverlap func(key string) time.Time) *Survey {
 	return NewSurvey(s.Snapshot, run, s.assess)
 }
 
-// meantLocks is strict for a key that may exist, since the user may have meant that key after all.
+// meantLocks returns the locks that the user probably means instead of the named key. If that key may exist, only its
+// own lock counts, and only if it may be stuck, since the user may have meant the key after all.
 func (s *Survey) meantLocks() []Case {
 	switch {
 	case s.isUnusedKey():
 		return s.preferSeparated(s.locksWithName())
-	case s.mayNameRecord() && !s.IsInOtherDatabase(): // the exit code of a key elsewhere stays its own
+	case s.mayNameRecord() && !s.IsInOtherDatabase(): // a key in another database keeps its own exit code
 		hasOtherWord := func(c Case) bool { return !isOwnLock(c.Lock.ID.Key, s.Keys[0]) }
 		meant := s.preferSeparated(slices.DeleteFunc(s.locksWithName(), hasOtherWord))
 		return slices.DeleteFunc(meant, func(c Case) bool { return !c.isWorthNaming() })
@@ -45,11 +46,11 @@ func (s *Survey) meantLocks() []Case {
 	return nil
 }
 
-// isWorthNaming reports whether a lock that the user has not asked for by its key may be stuck.
+// isWorthNaming reports whether a lock may be stuck, so that an answer mentions it although the user gave another key.
 func (c Case) isWorthNaming() bool { return c.Class() == Problem || c.Suspicion <= Quiet }
 
-// preferSeparated leaves out a key such as lockNAME if another lock has the name. Without a separator the match may be
-// a coincidence, which must not change the answer about that other lock.
+// preferSeparated leaves out keys such as lockNAME if there is one with a separator, such as lock:NAME. A match without
+// a separator may be a coincidence.
 func (s *Survey) preferSeparated(locks []Case) []Case {
 	var separated, joined []Case
 	for _, c := range locks {
@@ -65,8 +66,8 @@ func (s *Survey) preferSeparated(locks []Case) []Case {
 	return separated
 }
 
-// beforeJoinedMatch returns the survey of the typed key if only keys such as lockNAME have its name, and otherwise s.
-// The search then goes on, since any other lock with that name is preferred.
+// beforeJoinedMatch returns the survey of the key as it was typed if its only matches lack a separator, as lockNAME
+// does. Otherwise it returns s. The caller then keeps searching for a better match.
 func (s *Survey) beforeJoinedMatch() *Survey {
 	if s.Literal != nil && HasJoinedName(s.Matches[0].Lock.ID.Key, s.Literal.Keys[0]) {
 		return s.Literal
@@ -74,7 +75,7 @@ func (s *Survey) beforeJoinedMatch() *Survey {
 	return s
 }
 
-// locksWithName is sorted by [Compare].
+// locksWithName returns the locks whose keys contain the named key, sorted by [Compare].
 func (s *Survey) locksWithName() (all []Case) {
 	for _, l := range s.Locks {
 		if s.mayBeMeant(l) {
@@ -85,8 +86,8 @@ func (s *Survey) locksWithName() (all []Case) {
 	return all
 }
 
-// mayNameRecord reports whether the named key looks like data, is hidden from a user who may read only locks, or is in
-// another database.
+// mayNameRecord reports whether the named key may be a record instead of a lock: it looks like data, the ACL denies it,
+// or it is in another database.
 func (s *Survey) mayNameRecord() bool {
 	c := s.Asked
 	if c == nil || s.KeepsStoredKey {
@@ -97,8 +98,8 @@ func (s *Survey) mayNameRecord() bool {
 	return isData || c.isDeniedByACL() || isElsewhere
 }
 
-// UnscannedLockKeys returns the keys that the named resource's lock most likely has, while no lock was found for it
-// and the scan may not have reached them.
+// UnscannedLockKeys returns the usual lock keys for the name that the user has given, such as lock:NAME. It is nil once
+// a lock was found for the name, or the scan is complete.
 func (s *Survey) UnscannedLockKeys() []string {
 	typed := s.beforeJoinedMatch()
 	seeksLock := typed.Literal == nil && (typed.isUnusedKey() || typed.mayNameRecord())
@@ -113,13 +114,14 @@ func (s *Survey) SeeksScannedLock() bool { return s.beforeJoinedMatch().namesNot
 
 func (s *Survey) isPolled(key string) bool { return slices.ContainsFunc(s.Locks, hasKey(key)) }
 
-// namesNothing reports whether the named key is neither stored nor in use, and [Survey.ByName] has found no lock for it.
+// namesNothing reports whether the named key is neither stored nor in use, and [Survey.ByName] has found no lock for
+// it.
 func (s *Survey) namesNothing() bool { return s.Literal == nil && s.isUnusedKey() }
 
 // isUnusedKey reports whether nothing shows that the user has meant the named key itself.
 func (s *Survey) isUnusedKey() bool { return s.isUnusedHere() && !s.IsInOtherDatabase() }
 
-// isUnusedHere is [Survey.isUnusedKey] for the inspected database alone.
+// isUnusedHere is [Survey.isUnusedKey], but ignores the server's other databases.
 func (s *Survey) isUnusedHere() bool {
 	if !s.IsMissing() || s.NamesTable() {
 		return false
@@ -143,8 +145,8 @@ func (s *Survey) mayBeMeant(l *inspect.Lock) bool {
 	return l.Sure() && !s.isLockBySearch(l) || Case{Lock: l}.mayBeLock()
 }
 
-// isLockBySearch reports whether a key counts as a lock only because dlock why searches for NAME* and CANDIDATE*, which
-// makes a lock of any token under such a key.
+// isLockBySearch reports whether a key counts as a lock only because it matches a glob that dlock why has added, such
+// as NAME*. Any key that stores a token counts as a lock under such a glob.
 func (s *Survey) isLockBySearch(l *inspect.Lock) bool {
 	extends := func(searched string) bool { return strings.HasPrefix(l.ID.Key, searched) }
 	extendsSearch := extends(s.Keys[0]) || slices.ContainsFunc(s.Candidates, extends)
@@ -152,7 +154,8 @@ func (s *Survey) isLockBySearch(l *inspect.Lock) bool {
 	return extendsSearch && !isCandidate && !l.SureWithoutGlob() && !l.Demand().Certain()
 }
 
-// WasSeen is false for a key that is listed only because dlock has asked for it, as for the lock of a possible companion.
+// WasSeen reports whether the lock was stored or used. It is false for a key that dlock only derived from the named
+// one, such as the lock of a queue key, and that no client was seen to hold or try.
 func (s *Survey) WasSeen(l *inspect.Lock) bool {
 	isDerived := s.Companion != nil && l.ID.Key == s.Companion.Lock
 	return !isDerived || s.wasHeld(l) || s.Samples[l.ID.Key].FailedAttempts > 0
@@ -194,7 +197,8 @@ func (s *Survey) MatchList(w Writer) List {
 	return list
 }
 
-// WithSameName puts the locks that have the named key as their name before that key's own steps, if it may be data.
+// WithSameName returns the steps for the named key. If that key may be data, it adds a first step that points to the
+// locks whose keys contain its name.
 func (s *Survey) WithSameName(w Writer, own []Step) []Step {
 	others := s.sameName(w)
 	if len(others.Commands) == 0 {
@@ -204,14 +208,14 @@ func (s *Survey) WithSameName(w Writer, own []Step) []Step {
 		return []Step{others}
 	}
 	steps := append([]Step{others}, own...)
-	if own[0].Kind == StepSearch { // those locks are what it would look for
+	if own[0].Kind == StepSearch { // a search would only find the same locks
 		steps[1] = Step{Kind: StepCheck}
 	}
 	steps[1].Advice = words.Join(" ", "The rest is about "+w.Voice.Key(s.Keys[0])+" itself.", own[0].Advice)
 	return steps
 }
 
-// sameName is zero if there are no such locks.
+// sameName is the step that points to the locks whose keys contain the named key. It is zero if there are none.
 func (s *Survey) sameName(w Writer) Step {
 	const mostNamed = 3
 	c := s.Asked

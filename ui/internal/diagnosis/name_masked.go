@@ -9,7 +9,7 @@ import (
 // A log, a report or an alert may have only the masked form of a key. This file finds the key by the hashes in that
 // form. It does not apply the rules for masks, since another version of dlock may have written the log.
 
-// maskLength is that of sha256: with its hash.
+// maskLength is the length of a mask, which is "sha256:" and a hash.
 var maskLength = len("sha256:") + len(dialect.HashOf(""))
 
 // PlainParts returns the texts before, between and after the masks of a name.
@@ -44,7 +44,8 @@ func StandsFor(name, key string) bool {
 		return hasEnd && isHidden(part)
 	}
 
-	// Each possible end costs a hash, and a client chooses the length of a key.
+	// Each possible end of the masked part costs a hash. The limit bounds that work, since clients choose the length of
+	// a key.
 	const longestInnerPart = 1024
 	for end := range min(len(rest), longestInnerPart) {
 		if strings.HasPrefix(rest[end:], next) && isHidden(rest[:end]) && StandsFor(after, rest[end:]) {

@@ -12,7 +12,7 @@ import (
 // HasName reports whether a key contains a name as whole segments.
 func HasName(key, name string) bool { return hasNameFrom(key, name, 0) }
 
-// HasPrefixedName is [HasName] for a name that follows some prefix. The prefix may begin with that name too.
+// HasPrefixedName is [HasName], but ignores a match at the very start of the key.
 func HasPrefixedName(key, name string) bool { return hasNameFrom(key, name, 1) }
 
 func hasNameFrom(key, name string, first int) bool {
@@ -58,7 +58,8 @@ func isBoundary(key string, i int) bool {
 	return !splitsWord && !joinsDigits(key, i) && !joinsDigits(key, i-1)
 }
 
-// joinsDigits reports whether the byte at an index is punctuation within one ID, such as a date or an address.
+// joinsDigits reports whether the byte at an index is punctuation between two digits, as within a date or an IP
+// address.
 func joinsDigits(key string, i int) bool {
 	if i < 1 || i+1 >= len(key) || !strings.ContainsRune("-._", rune(key[i])) {
 		return false
@@ -67,7 +68,7 @@ func joinsDigits(key string, i int) bool {
 }
 
 // isOwnLock reports whether a key adds only "lock" or "locks" to a name. With any other word it may belong to another
-// resource, as lock:crm:import does beside import.
+// resource: lock:crm:import need not be the lock of import.
 func isOwnLock(key, name string) bool {
 	for start := range len(key) {
 		after, hasName := strings.CutPrefix(key[start:], name)
@@ -78,7 +79,8 @@ func isOwnLock(key, name string) bool {
 	return addsLockWithin(key, name)
 }
 
-// addsLockWithin reports whether a key has the word between two segments of a name, as order:lock:4 has for order:4.
+// addsLockWithin reports whether a key is a name with "lock" or "locks" between two of its segments, as order:lock:4 is
+// for order:4.
 func addsLockWithin(key, name string) bool {
 	added := len(key) - len(name)
 	if added <= 0 {

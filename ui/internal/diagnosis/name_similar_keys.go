@@ -11,9 +11,10 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// This file has the one order of the keys that contain a name, whether they are polled or only scanned.
+// This file orders the keys that contain the name that the user has given, the likeliest lock first. Polled locks and
+// keys that were only scanned share that order.
 
-// MostSimilar is how many such keys are kept.
+// MostSimilar is how many keys a [Ranking] keeps.
 const MostSimilar = 8
 
 // Ranking keeps the keys that are the likeliest to be the lock of a name.
@@ -25,7 +26,7 @@ type Ranking struct {
 type rankedKey struct {
 	key        string
 	mayBeLock  bool // by its name, its content or its use
-	hasName    bool // as a whole, and not as a part of a longer word or ID
+	hasName    bool // as whole segments, and not within a longer word or ID
 	mayBeStuck bool
 }
 
@@ -50,7 +51,7 @@ func (r *Ranking) byName(key string) rankedKey {
 	}
 }
 
-// add keeps the rank that a key had first.
+// add inserts a key if it is among the best. A key that is already there keeps its rank.
 func (r *Ranking) add(k rankedKey) {
 	at, _ := slices.BinarySearchFunc(r.best, k, compareRanks)
 	isSame := func(other rankedKey) bool { return other.key == k.key }
@@ -59,7 +60,7 @@ func (r *Ranking) add(k rankedKey) {
 	}
 }
 
-// Keys has the likeliest first.
+// Keys returns the keys, the likeliest lock first.
 func (r *Ranking) Keys() (keys []string) {
 	for _, k := range r.best {
 		keys = append(keys, k.key)
@@ -103,8 +104,8 @@ func (s *Survey) rankLock(r *Ranking, l *inspect.Lock) rankedKey {
 	return k
 }
 
-// OtherKeys names the keys that have the given name too, and that the answer would otherwise hide. It is zero if there
-// are none.
+// OtherKeys is the step that names further keys which contain the given name, and which the answer is not about. It is
+// zero if there are none.
 func (s *Survey) OtherKeys(w Writer) Step {
 	const mostNamed = 3
 	others := s.hiddenKeys()
@@ -119,7 +120,8 @@ func (s *Survey) OtherKeys(w Writer) Step {
 		step.Advice += " " + words.Verb(len(others), "It", "The first") + " may be stuck."
 	}
 
-	// A reader in a hurry copies the last command, which must stay that of a lock that may be stuck.
+	// A reader in a hurry copies the last command. This step gets none if the answer has one for a lock that may be
+	// stuck.
 	hasBetterCommand := s.Literal == nil || s.Count() > 0 || slices.ContainsFunc(s.Matches, Case.isWorthNaming)
 	if first.mayBeLock && !hasBetterCommand {
 		step.Lead = "To check " + words.Verb(len(others), "it", "the first") + ":"
@@ -128,7 +130,8 @@ func (s *Survey) OtherKeys(w Writer) Step {
 	return step
 }
 
-// hiddenKeys leaves out data if the answer has a problem or is about a record, beside which it would only distract.
+// hiddenKeys returns the keys for [Survey.OtherKeys]. It leaves out data if the answer has a problem or is about a
+// record, since it would only distract there.
 func (s *Survey) hiddenKeys() []rankedKey {
 	typed, answered := s.Literal, s.Matches
 	if s.Literal == nil {

@@ -141,11 +141,11 @@ func TestALockWithoutASeparatorAnswersOnlyIfNoOtherHasTheName(t *testing.T) {
 		ifMissing, ifRecord string
 		problems            int
 	}{
-		"dead":    {locks{"_lockorder:4": dead}, nil, "_lockorder:4", "_lockorder:4", 1},
-		"healthy": {locks{"_lockorder:4": healthy}, nil, "_lockorder:4", name, 0},
-		"data":    {locks{"_lockorder:4": {}}, []inspect.Flag{inspect.Data}, name, name, 0},
-		"unsure":  {locks{"_lockorder:4": {Age: longAgo}}, []inspect.Flag{inspect.Perhaps}, name, name, 0},
-		"suffix":  {locks{"order:4lock": dead}, nil, name, name, 0},
+		"dead":     {locks{"_lockorder:4": dead}, nil, "_lockorder:4", "_lockorder:4", 1},
+		"healthy":  {locks{"_lockorder:4": healthy}, nil, "_lockorder:4", name, 0},
+		"data":     {locks{"_lockorder:4": {}}, []inspect.Flag{inspect.Data}, name, name, 0},
+		"mayBlock": {locks{"_lockorder:4": {Age: longAgo}}, []inspect.Flag{inspect.Perhaps}, name, name, 0},
+		"suffix":   {locks{"order:4lock": dead}, nil, name, name, 0},
 
 		"beside a healthy lock": {locks{"lockorder:4": dead, "lock:order:4": healthy}, nil, "lock:order:4", name, 0},
 		"beside a dead lock":    {locks{"lockorder:4": dead, "lock:order:4": dead}, nil, "lock:order:4", "lock:order:4", 1},

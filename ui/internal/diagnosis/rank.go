@@ -9,8 +9,8 @@ import (
 	"dlock/inspect"
 )
 
-// Compare puts the problems first, the most harmful at the top, and then the suspects, the most unusual at the top.
-// A leak has the place of its most harmful lock, and its locks follow it.
+// Compare puts the problems first, the most harmful at the top, and then the suspects, the most unusual at the top. The
+// locks of a leak stay together, at the place of the most harmful one.
 func Compare(a, b Case) int { return CompareWith(a, b, cmp.Compare[string]) }
 
 // CompareWith is [Compare] with another order for the keys of equal cases.
@@ -35,8 +35,8 @@ func CompareWith(a, b Case, compareKeys func(a, b string) int) int {
 	return cmp.Or(first, a.Demand.Compare(b.Demand), compareAges(a, b), compareKeys(a.Lock.ID.Key, b.Lock.ID.Key))
 }
 
-// compareProblems puts the oldest first among those with one status and as many waiters. The number of refused
-// attempts mostly shows how often clients retry.
+// compareProblems orders by status, then by waiters, and then by age. It ignores the number of refused attempts, which
+// mostly shows how often clients retry.
 func compareProblems(a, b Case) int {
 	switch {
 	case a.Status.Rank() != b.Status.Rank():
@@ -47,8 +47,8 @@ func compareProblems(a, b Case) int {
 	return cmp.Or(cmp.Compare(b.Demand.Waiters, a.Demand.Waiters), compareAges(a, b))
 }
 
-// compareSuspects is the one order of the locks that are no problem. The number of refused attempts comes late, since it
-// would put a healthy leader with its standbys on top.
+// compareSuspects orders the locks that have no problem, by the first criterion in which they differ. The number of
+// refused attempts comes late, since it would put a healthy leader with its standbys on top.
 func compareSuspects(a, b Case) int {
 	before := func(has func(Case) bool) int {
 		if has(a) == has(b) {
@@ -67,30 +67,34 @@ func compareSuspects(a, b Case) int {
 		cmp.Compare(b.excess, a.excess),
 		a.rankedDemand().Compare(b.rankedDemand()),
 		compareAges(a, b),
-		cmp.Compare(a.alike, b.alike),
+		cmp.Compare(a.quietInGroup, b.quietInGroup),
 	)
 }
 
 func (c Case) isListed() bool { return c.Suspicion != NoSuspicion }
 
-// isRenewingLeader leaves out a running job, whose group releases its locks.
+// isRenewingLeader reports whether a renewed lock may be a leader's. If other locks of its group are released, it is
+// more likely a running job's.
 func (c Case) isRenewingLeader() bool {
 	return c.Suspicion == Renewing && c.Usual.Released == 0 && c.Lock.Stated == nil
 }
 
-// mayBeMeantToStay reports whether a key is listed only because it stays, and may be data or is one of many in its group.
+// mayBeMeantToStay reports whether a key is listed only because it stays, and may be data or is one of many in its
+// group.
 func (c Case) mayBeMeantToStay() bool {
 	const many = 5
-	return c.isQuiet() && !c.OutlastsSimilar && (!c.Lock.Sure() || c.alike >= many)
+	return c.isQuiet() && !c.OutlastsSimilar && (!c.Lock.Sure() || c.quietInGroup >= many)
 }
 
 // isUnusual reports whether the lock differs from the others of its group, or from its own past.
 func (c Case) isUnusual() bool { return c.Suspicion == Unusual || c.OutlastsSimilar }
 
-// isUnrenewed is false for a young hold, whose first renewal may not be due yet.
+// isUnrenewed reports whether the holder does not renew the lock. It is false for a young hold, whose first renewal may
+// not be due yet.
 func (c Case) isUnrenewed() bool { return !c.Holder.Renews() && c.Suspicion != Young }
 
-// isWanted leaves out the hosts of a cron job that lost the race for a quiet lock.
+// isWanted reports whether clients wait for the lock. Attempts on a quiet lock do not count, since they come from the
+// hosts of a cron job that lost the race for it.
 func (c Case) isWanted() bool { return c.Demand.Any() && !c.isQuiet() }
 
 func (c Case) rankedDemand() inspect.Demand {
@@ -110,7 +114,8 @@ func compareAges(a, b Case) int {
 	return cmp.Compare(aSince.Unix(), bSince.Unix())
 }
 
-// oldSince is zero for an age below youngFor, which mostly shows only when the scan found the key.
+// oldSince is when the hold began, or zero if that was less than youngFor ago. So short an age mostly shows only when
+// the scan found the key.
 func (c Case) oldSince() time.Time {
 	if c.at.Sub(c.Age.Since()) < youngFor {
 		return time.Time{}
@@ -118,7 +123,7 @@ func (c Case) oldSince() time.Time {
 	return c.Age.Since()
 }
 
-// firstIf is the result of a comparison of two values that differ.
+// firstIf returns the result of a comparison: -1 if its first value comes first, and otherwise 1.
 func firstIf(isFirst bool) int {
 	if isFirst {
 		return -1
@@ -135,7 +140,7 @@ func sortCases(cases []*Case) {
 	slices.SortStableFunc(cases, func(a, b *Case) int { return Compare(*a, *b) })
 }
 
-// countQuiet tells each quiet lock how many of its group are.
+// countQuiet stores in each quiet suspect how many quiet suspects its group has.
 func (s *Survey) countQuiet() {
 	groups := make([]string, len(s.Suspects))
 	sizes := make(map[string]int)
@@ -146,6 +151,6 @@ func (s *Survey) countQuiet() {
 		}
 	}
 	for i, group := range groups {
-		s.Suspects[i].alike = sizes[group]
+		s.Suspects[i].quietInGroup = sizes[group]
 	}
 }

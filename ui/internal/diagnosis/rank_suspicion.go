@@ -9,10 +9,11 @@ import (
 // Suspicion says why a lock without a problem may still be the one that keeps work from running.
 type Suspicion uint8
 
-// The suspicions. Those from Quiet on are common on a healthy system. The order of a list is that of [compareSuspects].
+// The suspicions. Quiet and the later ones are common on a healthy system. [compareSuspects] decides the order of a
+// list.
 const (
-	// Unusual means that the hold is far older than those of its group or lacks their TTL, that its renewals have
-	// stopped, that a hold has expired or was taken over while clients kept trying, or that holds may overlap.
+	// Unusual means that something is wrong with the lock. For example, its hold is far older than others of its group,
+	// its renewals have stopped, or it has expired while clients kept trying.
 	Unusual Suspicion = iota
 	// Wanted means that clients queue for the lock, or want it while it is not renewed or outlasts similar holds.
 	Wanted
@@ -20,8 +21,8 @@ const (
 	Quiet
 	// Renewing means that the holder renews the lock, with no sign that it should have finished.
 	Renewing
-	// Young replaces Wanted or Quiet for a hold that is known to be younger than youngFor, and has neither history nor
-	// a queue. It also replaces Wanted for a hold without a queue that soon expires unless it is renewed.
+	// Young replaces Wanted or Quiet if it is too early to tell: the hold is younger than youngFor in a group without
+	// history, or expires soon unless it is renewed. A lock with a queue of waiters stays Wanted.
 	Young
 	NoSuspicion
 )
@@ -60,7 +61,7 @@ func (c Case) suspicionAt(now time.Time) Suspicion {
 		return stated
 	case c.isOnlyLongRunning() && !c.Lock.Muted:
 		return Quiet
-	case c.mayBeForgotten() && c.isOld(now):
+	case c.wouldStayIfAbandoned() && c.isOld(now):
 		if c.seemsYoung(now) {
 			return Young
 		}
@@ -83,17 +84,17 @@ func (c Case) suspicionAt(now time.Time) Suspicion {
 	return Wanted
 }
 
-// seemsYoung also accepts the time in the lock's value. The age leaves that out if the holder's clock
-// is even slightly ahead.
+// seemsYoung reports whether the hold is younger than youngFor, by its age or by a timestamp in its value. The age
+// ignores that timestamp if the holder's clock is even slightly ahead.
 func (c Case) seemsYoung(now time.Time) bool {
 	holder, _ := c.Lock.Holder()
 	isJustAhead := holder.Since.After(c.Lock.HeldSince) && holder.Since.Sub(c.Lock.HeldSince) < inspect.LongWait
 	return c.Age.Under(youngFor, now) || isJustAhead && now.Sub(c.Age.Since()) < youngFor
 }
 
-// mayBeForgotten reports whether the lock would stay for long if its holder were dead, and nothing
-// shows that it is not.
-func (c Case) mayBeForgotten() bool {
+// wouldStayIfAbandoned reports whether the lock would stay for long if its holder were dead, and nothing shows that the
+// holder is alive.
+func (c Case) wouldStayIfAbandoned() bool {
 	hasWorkingSession := c.Lock.Habits.Session && !c.Holder.Idle
 	if !c.Lock.Sure() && !c.Lock.Isolated() {
 		return false
@@ -101,7 +102,8 @@ func (c Case) mayBeForgotten() bool {
 	return c.keyMayStay() && !c.Holder.Alive() && !hasWorkingSession
 }
 
-// excessAt is how many times the longest usual hold, or the time between renewals, has passed.
+// excessAt is the hold's age as a multiple of the longest usual hold, or the time since its last renewal as a multiple
+// of their period. It is zero if neither is unusual.
 func (c Case) excessAt(now time.Time) (times float64) {
 	const shortest = time.Second // polling cannot time shorter holds
 	if c.Usual.Exceeded {

@@ -9,11 +9,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A case is about a lock's hold, so that it has the same class, place and steps as on healthy nodes. That the lock is
-// degraded stands beside that.
+// A lock is degraded if it has a quorum, but no vote to spare. Its case is still classified and ranked by its hold, as
+// on healthy nodes. This file adds the missing votes to that answer.
 
-// ofHold replaces the status of a lock that is only degraded with that of its hold.
-func ofHold(a inspect.Assessment) inspect.Assessment {
+// withHoldStatus replaces the status of a lock that is only degraded with that of its hold.
+func withHoldStatus(a inspect.Assessment) inspect.Assessment {
 	if a.Status.Name == inspect.StatusDegraded {
 		a.Status = a.Hold
 	}
@@ -36,12 +36,14 @@ func (c Case) WorstStatus() inspect.Status {
 	return c.Status
 }
 
-// DegradedAdvice is what to do about so many degraded locks. A leader never ends its hold, and so never gets its votes back.
+// DegradedAdvice is what to do about this number of degraded locks. It mentions leaders, since a lock gets its votes
+// back only with a new hold, and a leader never ends its hold.
 func DegradedAdvice(locks int) text.Safe {
 	return "Do not restart any node that stores " + words.Verb(locks, "it", "them") + ". Let a leader acquire its lock again."
 }
 
-// SharedDegraded returns the degraded locks that share one verdict, if they are many. A suspect keeps its own.
+// SharedDegraded returns the degraded locks that get one verdict together, or nil if they are few. It leaves out the
+// strong suspects, which keep their own verdicts.
 func (s *Survey) SharedDegraded() []*Case {
 	const few = 8
 	shared := slices.DeleteFunc(slices.Clone(s.Degraded), func(c *Case) bool { return c.Suspicion < Quiet })
@@ -60,7 +62,7 @@ func DegradedSentence(cases []*Case, v words.Voice) text.Safe {
 	return keys + words.Verb(len(cases), " is ", " are ") + degradedMeaning() + "."
 }
 
-// leftover is the text of that finding, or "".
+// leftover is the text of the finding about a token that was left on some nodes, or "".
 func (c Case) leftover() text.Safe {
 	f := c.findingWithID(evidence.FindingLeftover)
 	if f == nil {
@@ -73,8 +75,8 @@ func degradedMeaning() text.Safe {
 	return words.StatusWord(inspect.CopiesDegraded.Status()) + ": " + words.StatusMeaning(inspect.StatusDegraded)
 }
 
-// withCopies adds the missing votes of a degraded lock to the answer about its hold. They get a step only
-// if the hold needs none, or may be a leader's.
+// withCopies adds the missing votes of a degraded lock to the answer about its hold. It adds a step only if the hold is
+// neither a problem nor a suspect, or may be a leader's.
 func (c explainedLock) withCopies(a Answer) Answer {
 	f := c.findingWithID(evidence.FindingDegraded)
 	if c.Copies != inspect.CopiesDegraded {

@@ -9,11 +9,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// FaultyNodes has a paragraph for each kind of fault of a Redlock's minority. Those come before any advice about a lock,
-// since they may be its cause. Faults that stop all locking are [Survey.Blockers] instead. A stall that dlock has caused
-// comes first, on any topology, and then a Cluster's quarantine.
+// FaultyNodes has a paragraph for each kind of fault on a minority of a Redlock's nodes. An answer begins with these,
+// since they may be the cause of a lock's problem. On any topology it also reports a stall that dlock has caused, and a
+// Cluster's quarantine. Faults that stop all locking are [Survey.Blockers] instead.
 func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
-	if !s.judgesNodes() {
+	if !s.isRedlockWithQuorum() {
 		return append(s.stallNotices(), s.clusterQuarantine()...)
 	}
 	all := append(s.stallNotices(),
@@ -26,7 +26,8 @@ func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 	return slices.DeleteFunc(all, func(paragraph text.Safe) bool { return paragraph == "" })
 }
 
-// clusterQuarantine is no blocker, since the survey cannot tell whether any client waits for it.
+// clusterQuarantine words the quarantine of a Cluster's primaries. It is not among the [Survey.Blockers], since the
+// survey cannot tell whether any client waits for its end.
 func (s *Survey) clusterQuarantine() (paragraphs []text.Safe) {
 	for _, f := range s.Findings {
 		if f.ID == evidence.FindingQuarantine && s.Target.Topology == inspect.Cluster {
@@ -36,7 +37,8 @@ func (s *Survey) clusterQuarantine() (paragraphs []text.Safe) {
 	return paragraphs
 }
 
-// quarantineNote follows the verdict on a free lock, which would otherwise read as available. A Redlock's other nodes may grant it.
+// quarantineNote warns that a free lock cannot be acquired during its node's quarantine, or is "". It is "" on a
+// Redlock, whose other nodes may grant the lock.
 func (c explainedLock) quarantineNote() text.Safe {
 	if c.Lock.State != inspect.Expired || c.Snapshot.Target.Quorum > 1 {
 		return ""
@@ -48,12 +50,13 @@ func (c explainedLock) quarantineNote() text.Safe {
 	return onlyIf(slices.ContainsFunc(c.Snapshot.Findings, barsLock), "dlock clients cannot acquire it until the quarantine ends.")
 }
 
-// judgesNodes reports whether the survey is of a Redlock that still has a quorum.
-func (s *Survey) judgesNodes() bool {
+// isRedlockWithQuorum reports whether the survey is of a Redlock that still has a quorum.
+func (s *Survey) isRedlockWithQuorum() bool {
 	return s.Target.Quorum >= 2 && !s.Stalled && !words.QuorumLost(s.Target)
 }
 
-// ShardsHint is "" unless several nodes have locks, no lock was seen on two of them, and no failure explains that.
+// ShardsHint suggests that the nodes are shards instead of a Redlock, or is "". It applies if several nodes have locks,
+// no lock is on two of them, and no failure explains that.
 func ShardsHint(s *inspect.Snapshot) text.Safe {
 	const fewestLocks = 3
 	started := recentStarts(s)
@@ -125,7 +128,7 @@ func recentStarts(s *inspect.Snapshot) inspect.Starts {
 	return started
 }
 
-// restartedNodes names those whose start can explain the missing votes of one of the answer's locks.
+// restartedNodes has a sentence for each node whose restart can explain the missing votes of a lock in the answer.
 func (s *Survey) restartedNodes() (sentences text.Safe) {
 	started := recentStarts(&s.Snapshot)
 	if len(started) == 0 {
@@ -151,8 +154,8 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 	return sentences
 }
 
-// lostInRestarts lists the nodes whose restart can explain a lock's missing votes. Without a quorum, one of its tokens
-// must have had one with them: any other token is an attempt or a stray copy, whatever has restarted.
+// lostInRestarts lists the nodes whose restart can explain a lock's missing votes. A token without a quorum counts only
+// if those nodes would complete one. Otherwise it is a failed attempt or a stray copy.
 func lostInRestarts(l *inspect.Lock, age inspect.Age, started inspect.Starts) (nodes []string) {
 	if len(started) == 0 || !l.Sure() || l.Hot() {
 		return nil
@@ -174,15 +177,16 @@ func lostInRestarts(l *inspect.Lock, age inspect.Age, started inspect.Starts) (n
 	return slices.Compact(nodes)
 }
 
-// isHeldOnNodeOfSameAge reports whether a node that started together with this one stores a held lock. The hold has
-// then probably begun after both starts, as in a new deployment whose nodes came up one by one.
+// isHeldOnNodeOfSameAge reports whether a held lock is stored on a node that started at about the same time as the
+// given node. The hold has then probably begun after both starts, so no restart has erased it.
 func isHeldOnNodeOfSameAge(l *inspect.Lock, node string, started inspect.Starts) bool {
 	return l.State == inspect.Held && slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
 		return c.Answer == inspect.AnswerHeld && !started.Precedes(c.Node, node) && !started.Precedes(node, c.Node)
 	})
 }
 
-// degradedLocks is "" if the answer is about one lock, and so has its votes.
+// degradedLocks is the paragraph about the degraded locks. It is "" in an answer about one lock, whose evidence has the
+// votes.
 func (s *Survey) degradedLocks(v words.Voice) text.Safe {
 	isAboutOneLock := s.Asked != nil && s.Cause == s.Asked && !s.IsAmbiguous()
 	if len(s.Degraded) == 0 || isAboutOneLock {

@@ -10,8 +10,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// With a node down, one token on a minority can leave no quorum free. In one read, a dead holder's token looks like that
-// of a client which tries the nodes in turn and is waiting for the unreachable one. Only time tells them apart.
+// With a node down, one token on a minority of the nodes can leave no quorum free. That token may be a dead holder's,
+// or belong to a client that is still waiting for the unreachable node. Only time tells them apart.
 
 // noFreeQuorum is the sentence about a lock that [Case.lacksFreeQuorum].
 func (c explainedLock) noFreeQuorum() text.Safe {
@@ -29,8 +29,8 @@ func (c explainedLock) noFreeQuorum() text.Safe {
 	return c.key + " cannot be acquired by any client while " + unreachable + ": " + taken + ", so no quorum is free."
 }
 
-// takenSince is since when the lock's present tokens are known to be stored, in a run that began at a time. It is zero if
-// they are older than the live view.
+// takenSince is since when the lock's present tokens are known to be stored. began is the start of the run. In the live
+// view that is zero, and so is the result for tokens that were already there.
 func (c Case) takenSince(began time.Time) time.Time {
 	since := began
 	held := c.Lock.HeldSince
@@ -53,7 +53,8 @@ func (c explainedLock) tokensComeAndGo() bool {
 	return traced.Ending == trace.Released && isRecent(traced.End) || slices.ContainsFunc(c.Lock.Copies, wasReplaced)
 }
 
-// restoreNodes does not advise waiting for the expiry of a token that its client is about to release.
+// restoreNodes is the step for a lock without a free quorum. If its tokens keep changing, it does not advise waiting
+// for their expiry, since their clients release them.
 func (c explainedLock) restoreNodes() Step {
 	step := Step{Kind: StepFix, Advice: c.causeAdvice(), Lead: "To check the servers:", Commands: c.command("doctor", nil)}
 	if c.tokensComeAndGo() {

@@ -8,10 +8,10 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// When clients race for a Redlock, the winner often gets a quorum and no more. That lock is degraded, but nothing
-// is broken and no work is stuck, so a survey has only a note about it, which names that status.
+// When clients race for a Redlock, the winner often gets a quorum and no more. That lock is degraded, but nothing is
+// broken and no work is stuck. A survey therefore has only a note about it.
 
-// withoutRace removes the verdict on a lock's copies if a race explains it.
+// withoutRace makes a degraded lock count as healthy if a race between clients explains its missing votes.
 func (s *Survey) withoutRace(l *inspect.Lock, a inspect.Assessment) inspect.Assessment {
 	if a.Copies == inspect.CopiesDegraded && s.votersAreHealthy && !s.mayHaveLostVote(l, a.Age) {
 		a.Copies = inspect.CopiesSufficient
@@ -47,7 +47,8 @@ func (s *Survey) lacksEveryLock(node string) bool {
 	return lacking >= many
 }
 
-// mayHaveLostVote reports whether a node has lost the lock, or has a key that denies its vote to every holder.
+// mayHaveLostVote reports whether something other than a race explains a missing vote: a node has lost the lock, or
+// stores another token that never expires.
 func (s *Survey) mayHaveLostVote(l *inspect.Lock, age inspect.Age) bool {
 	if len(lostInRestarts(l, age, recentStarts(&s.Snapshot))) > 0 {
 		return true
@@ -81,7 +82,8 @@ func (s *Survey) RaceNote(v words.Voice) text.Safe {
 		" votes. " + cause + " Do not restart a node during such a hold."
 }
 
-// mayHaveRaced is false for a lock with a [rival], which has its own warning.
+// mayHaveRaced reports whether a lock is degraded only as after a race. It is false for a lock with a [rival], which
+// has its own warning.
 func (s *Survey) mayHaveRaced(l *inspect.Lock) bool {
 	isExplained := l.CopyVerdict() == inspect.CopiesDegraded && s.assess(l).Copies == inspect.CopiesSufficient
 	return isExplained && s.rivalOf(l) == nil

@@ -5,8 +5,9 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// PrimaryAlone is for a list of nodes with replicas and only one primary. That is more often copied from an
-// application's settings than meant as a Redlock, and no lock has a quorum on it. The result is zero for other nodes.
+// PrimaryAlone is the gap for a list of nodes that has one primary and its replicas, and is otherwise zero. dlock reads
+// such a list as a Redlock, on which no lock has a quorum. It was probably copied from an application's settings, so
+// the step inspects the primary alone.
 func (s *Survey) PrimaryAlone(w Writer) Gap {
 	var primaries []int
 	hasReplica := false

@@ -10,13 +10,13 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// dlock may reach all nodes of a Redlock while a client does not. This file words what is known of that. A plain
-// lock on one of the nodes looks the same, so it makes a lock a suspect and the answer incomplete, but is no problem.
+// dlock may reach all nodes of a Redlock while a client skips some. This file words what a trace shows of that. A plain
+// lock on one node looks the same, so this is no problem. It only makes the lock a suspect, and the answer incomplete.
 
 // Skipped is a lock that some clients try without some nodes.
 type Skipped struct {
 	Lock *inspect.Lock
-	// Skips has those that miss the most nodes first.
+	// Skips has an entry for each set of such clients, first those that miss the most nodes.
 	Skips []who.Skip
 	// spare is the number of nodes beyond a quorum.
 	spare int
@@ -36,17 +36,19 @@ func (k *Skipped) hasDifferentNodes() bool {
 	return k != nil && slices.ContainsFunc(k.Skips, func(skip who.Skip) bool { return len(skip.OtherHosts) > 0 })
 }
 
-// isSuspect is false if all clients reach the same quorum.
+// isSuspect reports whether the skipped nodes make the lock a suspect. They do not if all clients reach the same
+// quorum.
 func (k *Skipped) isSuspect() bool {
 	return k.LacksQuorum() || k.hasDifferentNodes() || k != nil && k.needsFailedNode
 }
 
-// ClientsLackQuorum reports whether some of the holds that a trace shows were only attempts.
+// ClientsLackQuorum reports whether some clients reach too few nodes for a quorum. Their traced holds were then only
+// attempts.
 func (c Case) ClientsLackQuorum() bool { return c.skipped.LacksQuorum() }
 
 // addSkipped finds the answer's locks whose clients skip nodes, and adds the suspects among them.
 func (s *Survey) addSkipped() {
-	if len(s.Reach.Skips) == 0 || !s.judgesNodes() {
+	if len(s.Reach.Skips) == 0 || !s.isRedlockWithQuorum() {
 		return
 	}
 	for _, l := range s.skippedLocks() {
@@ -64,7 +66,7 @@ func (s *Survey) addSkipped() {
 		}
 		if len(k.Skips) > 0 && !l.Muted {
 			s.Skipped = append(s.Skipped, k)
-			s.attach(k)
+			s.markSkipped(k)
 		}
 	}
 	slices.SortStableFunc(s.Skipped, compareSkipped)
@@ -94,7 +96,8 @@ func (s *Survey) skippedLocks() (locks []*inspect.Lock) {
 	return locks
 }
 
-// withoutRestarted leaves out the missed nodes to which clients may not have reconnected yet.
+// withoutRestarted returns the nodes that a skip misses, except those that have just restarted. Clients may not have
+// reconnected to them yet.
 func (s *Survey) withoutRestarted(skip who.Skip) []string {
 	const longestBackoff = time.Minute
 	started := recentStarts(&s.Snapshot)
@@ -103,8 +106,9 @@ func (s *Survey) withoutRestarted(skip who.Skip) []string {
 	})
 }
 
-// attach marks the cases of a lock. It leaves their assessments alone, which decide what is a problem and when the run ends.
-func (s *Survey) attach(k *Skipped) {
+// markSkipped stores k in each case of its lock, and lists the lock as a suspect if k makes it one. It does not change
+// the assessment, which decides what is a problem and when the run ends.
+func (s *Survey) markSkipped(k *Skipped) {
 	isOfLock := func(c *Case) bool { return c != nil && c.Lock == k.Lock }
 	if k.isSuspect() && !slices.ContainsFunc(slices.Concat(s.Problems, s.Suspects), isOfLock) {
 		s.Suspects = append(s.Suspects, new(newCase(k.Lock, s.assess(k.Lock), s.At)))
@@ -122,7 +126,8 @@ func (s *Survey) attach(k *Skipped) {
 	}
 }
 
-// compareSkipped takes nil for a lock whose clients reach all nodes.
+// compareSkipped puts first the locks whose clients lack a quorum, and then the other suspects. nil stands for a lock
+// whose clients reach all nodes.
 func compareSkipped(a, b *Skipped) int {
 	switch {
 	case a.LacksQuorum() != b.LacksQuorum():
@@ -187,7 +192,8 @@ func (k *Skipped) Advice() text.Safe {
 	return words.Join(" ", atOnce, margin, check, onlyIf(first.MayStopAtQuorum, stopsAtQuorum))
 }
 
-// doubtfulQuorum has a gap if clients seem to reach no quorum, or different nodes. Only their code can tell.
+// doubtfulQuorum returns a gap if clients seem to reach no quorum, or different nodes. Only their code shows whether
+// that is intended.
 func (s *Survey) doubtfulQuorum() []Gap {
 	switch {
 	case len(s.Skipped) == 0 || !s.Skipped[0].isSuspect():
@@ -198,7 +204,8 @@ func (s *Survey) doubtfulQuorum() []Gap {
 	return []Gap{{What: "whether those clients list the same nodes", Cause: "clients seem to use different nodes"}}
 }
 
-// skippedNodes is the paragraph of an overview about the first such lock, or "".
+// skippedNodes is the paragraph about the first lock whose clients skip nodes, for an answer about several locks, or is
+// "".
 func (s *Survey) skippedNodes(v words.Voice) text.Safe {
 	isAboutOneLock := s.Asked != nil && s.Cause == s.Asked && !s.IsAmbiguous()
 	if len(s.Skipped) == 0 || isAboutOneLock {
@@ -210,10 +217,11 @@ func (s *Survey) skippedNodes(v words.Voice) text.Safe {
 	return words.Join(" ", first.Statement(v.Key(first.Lock.ID.Key)), first.Advice(), onlyIf(more > 0, others))
 }
 
-// withSkippedNodes adds the statement to the answer about a lock. It replaces a verdict that would reassure.
+// withSkippedNodes adds to the answer about a lock which nodes its clients skip. If the verdict would reassure, it
+// replaces the verdict.
 func (c explainedLock) withSkippedNodes(a Answer) Answer {
 	k := c.skipped
-	if k == nil || !c.Named && !c.StandsAlone { // an overview begins with it
+	if k == nil || !c.Named && !c.StandsAlone { // an answer about all locks already begins with this
 		return a
 	}
 	step := Step{Kind: StepFix, Advice: k.Advice()}
@@ -225,7 +233,7 @@ func (c explainedLock) withSkippedNodes(a Answer) Answer {
 	}
 	a.Sentence = k.Statement(c.key)
 	a.Steps = []Step{step}
-	if k.isShortOfQuorum { // it would count the attempts as acquisitions
+	if k.isShortOfQuorum { // the evidence would count the attempts as acquisitions
 		a.Evidence = nil
 	}
 	return a

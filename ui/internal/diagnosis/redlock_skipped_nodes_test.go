@@ -88,7 +88,7 @@ func TestClientsThatSkipNodesMakeALockASuspectAtMost(t *testing.T) {
 					t.Errorf("%d problems; complete: %t", s.Count(), s.IsComplete())
 				}
 			}
-			if one.isOpen {
+			if one.mayStillChange {
 				t.Error("the run would take longer")
 			}
 		})

@@ -10,11 +10,13 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A stray copy is no problem. But each lock of a shard looks like one, and so does the attempt of a client that reaches
-// no quorum. Only a survey can tell, from the other locks and the trace.
+// A stray copy is a token on a minority of a Redlock's nodes, and is normally harmless. But each lock on a shard looks
+// like one, and so does the attempt of a client that reaches no quorum. Only a survey can tell these apart, from the
+// other locks and the trace.
 
-// doubtingStrays makes such a lock the problem that it would be without the status STRAY.
-func (s *Survey) doubtingStrays(assess func(*inspect.Lock) inspect.Assessment) func(*inspect.Lock) inspect.Assessment {
+// withDoubtfulStrays wraps assess so that a stray copy is a problem, with the status PARTIAL, if the nodes may be
+// shards or its clients reach no quorum.
+func (s *Survey) withDoubtfulStrays(assess func(*inspect.Lock) inspect.Assessment) func(*inspect.Lock) inspect.Assessment {
 	if s.OfLiveView || s.Target.Quorum < 2 {
 		return assess
 	}
@@ -48,7 +50,8 @@ func strayMeaning() text.Safe {
 	return words.StatusWord(inspect.CopiesStray.Status()) + ": " + words.StatusMeaning(inspect.StatusStray)
 }
 
-// withStrayCopy names that status. It is the whole answer if nothing else is known of the lock.
+// withStrayCopy adds the status STRAY to the answer about a lock. It replaces the answer if the lock is neither a
+// problem nor a suspect.
 func (c explainedLock) withStrayCopy(a Answer) Answer {
 	if c.Status.Name != inspect.StatusStray {
 		return a

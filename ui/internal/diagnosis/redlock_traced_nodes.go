@@ -12,7 +12,7 @@ import (
 
 // This file says which nodes of a Redlock were traced, and which were not checked at all.
 
-// TracedNodes names the nodes of a Redlock that had a turn.
+// TracedNodes names the nodes of a Redlock that were traced. dlock traces them one at a time.
 func (r Run) TracedNodes() (names []string) {
 	for _, n := range r.Reach.Nodes {
 		if n.Heard > 0 {
@@ -22,7 +22,8 @@ func (r Run) TracedNodes() (names []string) {
 	return names
 }
 
-// UncheckedNodes names the nodes of a Redlock of which it is unknown which clients reach them. It leaves out one that is down.
+// UncheckedNodes names the nodes of a Redlock for which it is unknown which clients reach them. It leaves out those
+// that are down.
 func (s *Survey) UncheckedNodes() (names []string) {
 	for i, n := range s.Reach.Nodes {
 		isUp := i < len(s.Target.Nodes) && s.Target.Nodes[i].Up()
@@ -33,8 +34,8 @@ func (s *Survey) UncheckedNodes() (names []string) {
 	return names
 }
 
-// untracedNodes leaves the answer complete, since polling reads those nodes, unless the trace had to stay on a node
-// that a lock's clients may not use.
+// untracedNodes is the gap about the nodes of a Redlock that were not traced. The answer stays complete, since polling
+// reads them. It is incomplete only if the trace had to stay on a node that a lock's clients may not use.
 func (s *Survey) untracedNodes() Gap {
 	traced := s.TracedNodes()
 	if slices.ContainsFunc(s.longOrAskedHolds(), s.isOutsideTrace) {
@@ -75,8 +76,8 @@ func (s *Survey) longOrAskedHolds() []*inspect.Lock {
 	return locks
 }
 
-// isOutsideTrace reports whether another client's MONITOR has kept the trace to nodes on which a held lock is neither
-// stored nor tried.
+// isOutsideTrace reports whether the trace cannot have seen a held lock's clients. Another client's MONITOR has then
+// kept it to nodes on which the lock is neither stored nor tried.
 func (r Run) isOutsideTrace(l *inspect.Lock) bool {
 	if len(r.Monitored) == 0 || len(r.TracedNodes()) == 0 {
 		return false
@@ -94,7 +95,8 @@ func (r Run) isOutsideTrace(l *inspect.Lock) bool {
 	return true
 }
 
-// unseenNodes says why a named lock that seems healthy was not seen on a quorum, unless the answer has another cause.
+// unseenNodes is the gap for a named lock that seems healthy, but was not seen on a quorum. It is zero if skipped or
+// unchecked nodes already explain that.
 func (s *Survey) unseenNodes(w Writer) Gap {
 	if s.Asked == nil || s.Asked.Conclusion != inspect.SeemsHealthy || s.Asked.skipped != nil {
 		return Gap{}
@@ -117,7 +119,7 @@ func (c explainedLock) lacksProvenQuorum() bool {
 	return !c.hasEvent(inspect.Taken) && !c.hasEvent(inspect.HandedOver) && !c.hasEvent(inspect.Renewed)
 }
 
-// unprovenVerdict follows the key.
+// unprovenVerdict is the verdict on a lock that was not seen on a quorum. In the sentence it follows the lock's key.
 func (c explainedLock) unprovenVerdict() text.Safe {
 	var where text.Safe
 	switch {

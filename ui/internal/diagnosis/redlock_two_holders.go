@@ -10,19 +10,20 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A Redlock node that restarts empty can vote for a second client while the first still runs. The first one's token is
-// then on a minority, as is that of a race's loser. This file tells the two apart by the nodes' start times.
+// A Redlock node that restarts empty can vote for a second client while the first still runs. The first client's token
+// is then on a minority of the nodes, like that of a client that lost a race. This file tells the two apart by the
+// nodes' start times.
 
 // rival is a token without a quorum that may have had one before some nodes restarted.
 type rival struct {
 	lock *inspect.Lock
-	// nodes store the token. restarted would complete those to a quorum.
+	// nodes store the token, and would be a quorum together with the restarted nodes.
 	nodes, restarted []string
 	// leftover is the lock's finding about such a token, whose advice dlock get prints too.
 	leftover *inspect.Finding
 }
 
-// rivalOf is nil unless a lock may have two holders for that reason.
+// rivalOf returns the token of a possible second holder after a restart, or nil.
 func (s *Survey) rivalOf(l *inspect.Lock) *rival {
 	leftover := Case{Lock: l}.findingWithID(evidence.FindingLeftover)
 	if leftover == nil || l.State != inspect.Held || !l.Sure() {
@@ -50,11 +51,11 @@ func nodesWithOtherToken(l *inspect.Lock, token string) (nodes []string) {
 	return nodes
 }
 
-// CountVoteProblems counts what [Survey.Count] leaves out, but no check may pass with: the degraded locks, and those
-// that may have two holders. Locks that share a verdict count once.
+// CountVoteProblems counts the degraded locks and those that may have two holders. [Survey.Count] leaves them out,
+// since they stop no work, but they also give the exit code 9. Locks that share a verdict count once.
 func (s *Survey) CountVoteProblems() int {
 	n := len(s.Degraded) - max(0, len(s.SharedDegraded())-1)
-	if s.Target.Quorum < 2 || s.Asked == nil && !s.judgesNodes() {
+	if s.Target.Quorum < 2 || s.Asked == nil && !s.isRedlockWithQuorum() {
 		return n
 	}
 	isCounted := make(map[*inspect.Lock]bool)
@@ -79,7 +80,7 @@ func (s *Survey) answeredLocks() []*inspect.Lock {
 
 // UnlistedRivals returns the locks that may have two holders, and that are in none of the survey's lists.
 func (s *Survey) UnlistedRivals() (cases []Case) {
-	if s.Asked != nil || !s.judgesNodes() {
+	if s.Asked != nil || !s.isRedlockWithQuorum() {
 		return nil
 	}
 	listed := make(map[*inspect.Lock]bool)
@@ -115,8 +116,8 @@ func (s *Survey) twoHolders(v words.Voice) text.Safe {
 	return words.Join(" ", s.rivalWarning(first, v), onlyIf(len(rivals) > 1, others))
 }
 
-// listedLocks returns the answer's locks, except the one that an answer about one key explains. Its warning stands
-// beside its steps, since the top of such an answer can scroll off a small screen.
+// listedLocks returns the locks whose warnings belong at the top of the answer. That excludes the lock that an answer
+// about one key explains: its warning is printed beside its steps, since the top can scroll off a small screen.
 func (s *Survey) listedLocks() (locks []*inspect.Lock) {
 	switch {
 	case s.IsAmbiguous():

@@ -7,9 +7,10 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// A verdict waits for renewals and waiters, but some facts about a named lock need only one read.
+// A verdict has to wait for renewals and waiters, but some facts about a named lock need only one read. This file has
+// those that dlock why prints before its verdict.
 
-// firstReads is the time in which a fact is still well ahead of the verdict.
+// firstReads is the time at the start of a run in which such a fact is printed. After it the verdict is near anyway.
 const firstReads = 2 * time.Second
 
 // FirstFact says what is already certain about the named lock's problem, at the start of a run. It is "" otherwise.
@@ -34,8 +35,8 @@ func (s *Survey) FirstFact(w Writer) text.Safe {
 	return w.withDatabase(w.Voice.Key(c.Lock.ID.Key)+fact) + " Checking its clients."
 }
 
-// isSettledByLimit reports whether a hold is past its stated limit, and both its renewals and its waiters are known.
-// A client that tries a key resets its idle time.
+// isSettledByLimit reports whether a hold is past its stated limit, and observing it for longer would add nothing. It
+// must be known that the holder does not renew it, and whether clients want it. A long idle time shows that none does.
 func (c Case) isSettledByLimit() bool {
 	isUntouched := c.Lock.Idle.Value >= inspect.LongWait
 	isUnrenewed := c.Holder.Renewal == inspect.RenewalAbsent || c.Holder.Renewal == inspect.RenewalStopped

@@ -28,7 +28,7 @@ func TestAPassedLimitIsSaidBeforeTheVerdict(t *testing.T) {
 	}
 }
 
-var stuckAssessment = assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Age: longAgo}
+var stuckAssessment = assessment{Status: mayBlock, Conclusion: inspect.SeemsStuck, Age: longAgo}
 
 func TestOnlyAKnownLackOfRenewalsSettlesAPassedLimit(t *testing.T) {
 	for name, c := range map[string]struct {

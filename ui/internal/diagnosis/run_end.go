@@ -10,19 +10,21 @@ import (
 )
 
 const (
-	// shortest lets the first samples show the clients that poll. Stores that report their waiters need none.
+	// shortest is the least length of a run on Redis, in which the first samples can show clients that poll. The other
+	// stores report their waiters, so shortestInStore is less.
 	shortest, shortestInStore = 3 * time.Second, time.Second
 	// slowRetry is how long to wait for a client that tries every five seconds.
 	slowRetry = 6500 * time.Millisecond
-	// leftAloneAfter is the length of a whole run, which would probably miss a client that tries less often.
-	leftAloneAfter = 15 * time.Second
+	// unusedForLong is the idle time from which a run does not wait for a lock's next client. A whole run is this
+	// long, and would probably miss a client that tries less often.
+	unusedForLong = 15 * time.Second
 )
 
-// IsSettled reports whether there is a problem that looking longer is unlikely to change. Any other answer takes the
-// full time, since a faulty lock shows nothing between two incidents.
+// IsSettled reports whether the run can end early, because it has a problem that more evidence is unlikely to change.
+// Without a problem a run takes its full time, since a faulty lock shows nothing between two incidents.
 func (s *Survey) IsSettled() bool {
 	switch {
-	case s.Count() == 0 || s.isOpen || s.Stalled:
+	case s.Count() == 0 || s.mayStillChange || s.Stalled:
 		return false
 	case !s.Target.OnRedis():
 		return s.Elapsed() >= shortestInStore && s.isScanned()
@@ -46,21 +48,21 @@ func (s *Survey) mayChange(c Case) bool {
 		return true
 	case c.Holder.WaitsFor != "", c.awaitsRenewal(), c.splitMayBeRenewed():
 		return true
-	case c.mayBeLeftover() && !c.isLeftAlone():
+	case c.mayBeLeftover() && !c.isUnusedForLong():
 		return true
 	case name == inspect.StatusSplit || name == inspect.StatusPartial || c.lacksFreeQuorum():
-		// An acquisition passes through these.
+		// A healthy acquisition is briefly in these states too.
 		return s.At.Sub(c.takenSince(s.Began)) < shortest
 	case c.Conclusion == inspect.SeemsStuck && l.Expiry.Never && !c.isOld(s.At):
 		// Its holder may be about to release it.
 		return true
 	case c.Conclusion == inspect.SeemsHung && c.Holder.Renews() && c.Holder.Quiet > s.Elapsed():
-		// It may have been stopped since the last run.
+		// The last renewal was before this run, so the holder may have been stopped since.
 		return true
 	case c.Status.Problem() && c.isSettledByLimit():
 		return false
 	case c.Status.Problem():
-		// A client may yet try it, or a release in its group show that it is no long job.
+		// A client may yet try the lock, or a release in its group may show that this hold is no long job.
 		lacksEvidence := !c.Demand.Any() || c.Conclusion == inspect.SeemsStuck
 		return lacksEvidence && s.Elapsed() < slowRetry
 	}
@@ -70,21 +72,23 @@ func (s *Survey) mayChange(c Case) bool {
 	return isBusy || mayBeWanted || c.Suspect()
 }
 
-// mayBeLeftover reports whether the next client to acquire the lock would refute its problem.
+// mayBeLeftover reports whether a partial lock may be only the remains of an earlier attempt. The next successful
+// acquisition would then show that it is no problem.
 func (c Case) mayBeLeftover() bool {
 	return c.Status.Name == inspect.StatusPartial && c.Lock.OnRedis() && c.Lock.Renewals == 0
 }
 
-// isLeftAlone reports whether no client has used the lock in this run, or for a while before it. None is then likely to
-// come soon. An attempt resets the idle time even if it fails.
-func (c Case) isLeftAlone() bool {
+// isUnusedForLong reports whether no client has used the lock in this run, or for a while before it. None is then
+// likely to come soon. The idle time shows this, since even a failed attempt resets it.
+func (c Case) isUnusedForLong() bool {
 	l := c.Lock
 	isTried := l.Heard != nil && l.Heard.Acquisitions+l.Heard.FailedAttempts > 0
 	hasChanged := slices.ContainsFunc(l.Copies, func(one inspect.Copy) bool { return !one.ChangedAt.IsZero() })
-	return l.Idle.Value >= leftAloneAfter && !isTried && !hasChanged
+	return l.Idle.Value >= unusedForLong && !isTried && !hasChanged
 }
 
-// LateLeftovers returns the locks that may have only a leftover, if it is so new that no client may have tried since.
+// LateLeftovers returns the keys of the partial locks that may be harmless leftovers, and are so new that no client may
+// have tried them yet. The run waits for those.
 func (s *Survey) LateLeftovers() (keys []string) {
 	for _, c := range s.Problems {
 		if c.mayBeLeftover() && s.At.Sub(c.takenSince(s.Began)) < inspect.LongWait {
@@ -94,12 +98,12 @@ func (s *Survey) LateLeftovers() (keys []string) {
 	return keys
 }
 
-// The age of a hold is often known only from when the scan found it. Until that is [inspect.LongWait] ago, a dead lock
-// cannot be told from one of the many short holds, so it is no suspect yet.
+// The age of a hold is often known only from when the scan found it. For [inspect.LongWait] after that, a dead lock
+// looks like any short hold, and is no suspect yet. Such a hold is found late.
 
-// isFoundLate reports whether only its unknown age keeps a hold out of the suspects.
+// isFoundLate reports whether a hold would be a suspect if it were known to be older.
 func (s *Survey) isFoundLate(c Case) bool {
-	return c.Lock.OnRedis() && c.mayBeForgotten() && !c.isOld(s.At) && !s.beganMeanwhile(c)
+	return c.Lock.OnRedis() && c.wouldStayIfAbandoned() && !c.isOld(s.At) && !s.beganMeanwhile(c)
 }
 
 // FoundLate returns the sorted keys of the holds that are worth watching for some more seconds.
@@ -111,7 +115,8 @@ func (s *Survey) FoundLate() []string {
 	return slices.Sorted(slices.Values(s.foundLate))
 }
 
-// lateHolds leaves the answer complete, since a healthy system has such holds too.
+// lateHolds is the gap about the holds that were found late. The answer stays complete, since a healthy system has such
+// holds too.
 func (s *Survey) lateHolds(w Writer) Gap {
 	const mostNamed = 3
 	keys := s.FoundLate()

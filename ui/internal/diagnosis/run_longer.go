@@ -7,16 +7,18 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A usual run misses the clients that try only a few times a minute, and the faults that are as rare.
+// A normal run misses clients that try only a few times a minute, and faults that are as rare. This file suggests a
+// longer one.
 
 // LongerRun is the length of the run that an answer without a problem suggests.
 const LongerRun = time.Minute
 
-// LongerRunOption asks for that length.
+// LongerRunOption returns the option --for with the length [LongerRun].
 func LongerRunOption() []string { return lengthOption(LongerRun) }
 
-// WatchLonger repeats the user's question for [LongerRun], with further options. It is zero if the survey has a problem
-// or was as long, and if more time cannot help: the server has stopped, or the named key is unreadable or elsewhere.
+// WatchLonger is the step that repeats the user's command for [LongerRun], with further options. It is zero if the
+// survey has a problem, or has already lasted that long. It is also zero if more time cannot help, as when the server
+// has stopped replying.
 func (s *Survey) WatchLonger(w Writer, options ...string) Step {
 	if s.Count()+s.CountVoteProblems() > 0 || s.Elapsed() >= LongerRun || s.Stalled {
 		return Step{}

@@ -15,10 +15,11 @@ import (
 
 // Pair describes a run that checks two databases.
 type Pair struct {
-	// Other is the database that this answer is not about. The answer does not lead there.
+	// Other is the database that this answer is not about. No step of the answer refers to it, since the run checks it
+	// anyway.
 	Other int
-	// IsOptional says that the first answer was complete without this database. What dlock cannot see here must then
-	// not fail the check of a healthy system.
+	// IsOptional says that the answer about the first database was complete. Gaps in the second one then do not make
+	// the run incomplete, so that a script's check of a healthy system passes.
 	IsOptional bool
 }
 
@@ -26,7 +27,7 @@ type Pair struct {
 func (s *Survey) NextDatabase() (db int, exists bool) {
 	hasDatabases := s.Target.OnRedis() && s.Target.Topology != evidence.Cluster
 	mayGoOn := !s.NamesDatabase && s.Pair == nil && !s.Interrupted && !s.Stalled
-	if !hasDatabases || !mayGoOn || s.hasLead() {
+	if !hasDatabases || !mayGoOn || s.hasLikelyCause() {
 		return 0, false
 	}
 	if s.Asked != nil && !s.lacksName() {
@@ -52,8 +53,8 @@ func (s *Survey) HasSignOfLocks(db int) bool {
 	return slices.Contains(s.RetriedIn, db) || slices.ContainsFunc(s.Target.Databases, hasLockNames)
 }
 
-// hasLead reports whether the answer has a problem, or a suspect that is rare on a healthy system.
-func (s *Survey) hasLead() bool {
+// hasLikelyCause reports whether the answer has a problem, or a suspect that is rare on a healthy system.
+func (s *Survey) hasLikelyCause() bool {
 	isStrong := func(c *Case) bool { return c.Suspicion < Quiet }
 	return s.Count()+s.CountVoteProblems() > 0 || slices.ContainsFunc(s.Suspects, isStrong)
 }
@@ -89,7 +90,7 @@ func hasNumber(number int) func(inspect.Database) bool {
 	return func(db inspect.Database) bool { return db.Number == number }
 }
 
-// Before returns the answer of a run that goes on to another database.
+// Before returns a copy of the survey, as the first answer of a run that goes on to the database db.
 func (s *Survey) Before(db int) *Survey {
 	first := *s
 	first.Pair = &Pair{Other: db}
@@ -109,13 +110,13 @@ func (s *Survey) dropPairedDatabase() {
 // Outranks reports whether the answer about a second database comes before that about the first.
 func (s *Survey) Outranks() bool {
 	if s.Asked == nil {
-		return s.hasLead()
+		return s.hasLikelyCause()
 	}
-	return s.hasLead() || !s.namesNothing() || len(s.KeysWithName()) > 0
+	return s.hasLikelyCause() || !s.namesNothing() || len(s.KeysWithName()) > 0
 }
 
-// AllClear is the whole answer about a second database that has nothing to show, and otherwise "". It leaves the first
-// answer and its command on the screen.
+// AllClear is a one-line answer about a second database that has nothing to show, and is otherwise "". It is short so
+// that the first answer and its command stay on the screen.
 func (s *Survey) AllClear(v words.Voice) text.Safe {
 	if s.Outranks() || s.ScanGoesOn || !s.IsComplete() {
 		return ""
@@ -128,8 +129,8 @@ func (s *Survey) AllClear(v words.Voice) text.Safe {
 	return onlyIf(!hasList && s.isScanned(), s.Headline())
 }
 
-// withDatabase names the database of a verdict in a run that checks two. The user has not chosen it, and it may belong to
-// another environment.
+// withDatabase begins a verdict with its database, in a run that checks two. The user has not chosen that database, and
+// it may belong to another environment.
 func (w Writer) withDatabase(verdict text.Safe) text.Safe {
 	if w.Run.Pair == nil {
 		return verdict
@@ -137,7 +138,8 @@ func (w Writer) withDatabase(verdict text.Safe) text.Safe {
 	return "Database " + words.Number(w.Snapshot.Target.DB) + ": " + verdict
 }
 
-// databaseOption follows a command within a sentence, which has no other connection options.
+// databaseOption is " --db N" in a run that checks two databases, and otherwise "". It is for a command that is named
+// within a sentence.
 func (w Writer) databaseOption() text.Safe {
 	if w.Run.Pair == nil {
 		return ""

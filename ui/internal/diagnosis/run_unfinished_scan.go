@@ -7,8 +7,8 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// In a large keyspace or over a slow link, the scan takes longer than a run. This file has the step that finishes it,
-// and keeps a run that goes on for that purpose from raising more alarms.
+// In a large keyspace or over a slow link, the scan takes longer than a run. This file has the step that finishes the
+// scan. It also keeps a run that is extended for the scan from raising more alarms than a normal one.
 
 // LockNamesPercent is how far the scan has come with the names that match its globs or contain "lock".
 func (s *Survey) LockNamesPercent() int {
@@ -18,7 +18,7 @@ func (s *Survey) LockNamesPercent() int {
 	return min(s.Scan.MatchPercent, s.Scan.LockNamesPercent)
 }
 
-// AwaitsLockNames reports whether the scan has yet to reach some of those names, and is able to.
+// AwaitsLockNames reports whether the scan of lock names is unfinished, and can go on.
 func (s *Survey) AwaitsLockNames() bool {
 	if s.Asked != nil || s.Stalled || s.Scan.Cut {
 		return false
@@ -30,7 +30,8 @@ func (s *Survey) cannotScan() bool {
 	return s.Scan.Percent == 0 && (s.NodeTrouble || !s.Target.OnRedis())
 }
 
-// finishScan suggests a longer run only if a person would wait for it. A list needs no estimate, since it ends with its scan.
+// finishScan is the step that completes the scan. It suggests a longer run if that would end soon enough, and otherwise
+// dlock ls, which runs until its scan is done.
 func (s *Survey) finishScan(w Writer) Step {
 	if s.ScanGoesOn || s.cannotScan() {
 		return Step{}
@@ -53,7 +54,8 @@ func (s *Survey) finishScan(w Writer) Step {
 	return Step{Advice: "For a quicker answer, give the lock's key" + glob + ", or run dlock closer to the server."}
 }
 
-// endOfScan assumes that a scan that has come so far keeps its speed, and adds a margin. It is zero without progress.
+// endOfScan estimates when a scan that has covered this percentage will end, and adds a margin. It is zero if the scan
+// has made no progress.
 func (s *Survey) endOfScan(percent int, margin time.Duration) time.Time {
 	if percent == 0 {
 		return time.Time{}
@@ -72,9 +74,9 @@ func (s *Survey) lockNameGlobs() []string {
 	return []string{"*[Ll]ock*"}
 }
 
-// withoutLongWatch withholds the alarms that only the extra time for the scan would raise. A leader that renews every
-// few minutes looks abandoned to anyone who watches it for one, and a usual run does not.
-func (s *Survey) withoutLongWatch(assess func(*inspect.Lock) inspect.Assessment) func(*inspect.Lock) inspect.Assessment {
+// withoutLateAlarms wraps assess so that it withholds the alarms that only an extended run would raise. For example, a
+// leader that renews every few minutes looks abandoned after one minute, but not in a normal run.
+func (s *Survey) withoutLateAlarms(assess func(*inspect.Lock) inspect.Assessment) func(*inspect.Lock) inspect.Assessment {
 	if s.MayAlarm == nil {
 		return assess
 	}

@@ -10,11 +10,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A trace does not show a release that the server has rejected, so that looks like a crash or a skipped release.
-// The server's counts are for all keys. They are a hint, and raise no alarm.
+// A trace does not show that the server has rejected a release, so that looks like a crash or a skipped release. This
+// file adds the server's error counts as a hint. They cover all keys, and raise no alarm.
 
-// withServerErrors adds the errors of a run to the evidence on a hold that was not released. They come early,
-// since a short screen drops the last facts.
+// withServerErrors adds the server's errors during the run to the evidence about a hold that was not released. They
+// come second, since a short screen drops the last facts.
 func (c explainedLock) withServerErrors(facts []Fact) []Fact {
 	if c.Run.Began.IsZero() || !c.lacksRelease() {
 		return facts

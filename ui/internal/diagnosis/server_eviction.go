@@ -9,10 +9,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// An evicted lock looks released, while its holder keeps working. A full cache evicts all the time and mostly does no
-// harm, so that is no alarm. This file keeps an answer on such a server from calling the locks healthy.
+// An evicted lock looks released, while its holder keeps working. Evictions raise no alarm, since a full cache evicts
+// all the time, mostly without harm. This file only keeps an answer from calling the locks on such a server healthy.
 
-// evictingNodes names the nodes that have evicted keys during the run, unless they are too few to end a hold.
+// evictingNodes names the nodes that have evicted keys during the run. It is nil on a Redlock whose other nodes are
+// still a quorum.
 func (s *Survey) evictingNodes() (names []string) {
 	var ofLock []string // the shards of a Cluster have different keys
 	if s.Asked != nil {
@@ -48,7 +49,8 @@ func (s *Survey) evictingSubject(nodes []string) text.Safe {
 	return words.Plural(len(nodes), "node is", "nodes are")
 }
 
-// evictions leaves the answer complete, since each check on a healthy cache would fail otherwise.
+// evictions is the gap about locks that may have been evicted. The answer stays complete, since each check on a healthy
+// cache would fail otherwise.
 func (s *Survey) evictions() Gap {
 	nodes := s.evictingNodes()
 	if len(nodes) == 0 || s.Count() > 0 {
@@ -70,7 +72,7 @@ func (c Case) mayLoseHoldsToEviction() bool {
 	return slices.ContainsFunc(c.Lock.Traced.Holds, func(h inspect.TracedHold) bool { return h.MayBeEvicted })
 }
 
-// evictionVerdict follows the key.
+// evictionVerdict is the verdict on a lock whose holds may be evicted. In the sentence it follows the lock's key.
 const evictionVerdict text.Safe = "changes holders, but dlock cannot tell whether they release it: the server is evicting keys. " +
 	"The holder of an evicted lock keeps working beside the next one"
 

@@ -9,8 +9,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// Failovers returns the recent changes of primary. An answer begins with them, since they may be the cause of all
-// the rest. They are over, so they count as no problem themselves.
+// Failovers returns the recent changes of primary. An answer begins with them, since they may have caused its other
+// problems. They are over, so they do not count as problems themselves.
 func (s *Survey) Failovers() []inspect.NodeFinding {
 	return slices.DeleteFunc(slices.Clone(s.Findings), func(f inspect.NodeFinding) bool {
 		return f.ID != evidence.FindingFailover
@@ -22,14 +22,16 @@ func AfterFailover(f inspect.NodeFinding) text.Safe {
 	return "A lock whose release failed then stays until it expires. " + words.Prose(f.Advice)
 }
 
-// wasLost reports whether the harm that a trace has found is a loss, for which the clients are not to blame.
+// wasLost reports whether the lock's harmful finding is that the server has lost it, for which the clients are not to
+// blame.
 func (c Case) wasLost() bool {
 	harm := c.harmfulBug()
 	return harm != nil && harm.ID == evidence.FindingLost
 }
 
-// mayBeStranded reports whether a hold that draws attention may only stay because of a failover.
-func (c Case) mayBeStranded() bool {
+// mayStayAfterFailover reports whether a stuck, leaked or suspect hold may stay only because its release was lost in a
+// failover.
+func (c Case) mayStayAfterFailover() bool {
 	if c.HoldFailover == inspect.NoFailover || c.Holder.Alive() {
 		return false
 	}
@@ -43,8 +45,8 @@ func (c Case) isAboutExpiry() bool {
 	return cause != nil && (cause.ID == evidence.FindingRetaken || cause.ID == evidence.FindingOverrun)
 }
 
-// failoverBehindExpiry is the effect on an expired hold, if that is the lock's problem and nothing more was seen of
-// its holder.
+// failoverBehindExpiry is what a failover may have done to an expired hold, if that expiry is the lock's problem. It is
+// NoFailover if a trace has proven an overlap or a bug.
 func (c Case) failoverBehindExpiry() inspect.FailoverEffect {
 	if !c.isAboutExpiry() || c.hasProvenOverlap() || c.hasConfirmedBug() {
 		return inspect.NoFailover
@@ -52,7 +54,7 @@ func (c Case) failoverBehindExpiry() inspect.FailoverEffect {
 	return c.ExpiryFailover
 }
 
-// expiryInFailover is the sentence about such a problem if dlock saw the failover, or "".
+// expiryInFailover is the verdict on a hold that expired because its holder kept renewing it on the old primary, or "".
 func (c explainedLock) expiryInFailover() text.Safe {
 	if c.failoverBehindExpiry() != inspect.RenewedOnOldPrimary {
 		return ""
@@ -61,19 +63,19 @@ func (c explainedLock) expiryInFailover() text.Safe {
 		"unless the first had released it on the old primary."
 }
 
-// responseToFailover is [explainedLock.firstResponse] for such a problem, or "".
-func (c Case) responseToFailover() text.Safe {
-	// Two primaries also explain an overlap that is proven.
+// shortAdviceOnFailover is the [explainedLock.shortAdvice] for an expiry that a failover may have caused, or "".
+func (c Case) shortAdviceOnFailover() text.Safe {
+	// Renewals on the old primary explain even an overlap that a trace has proven.
 	if c.isAboutExpiry() && c.ExpiryFailover == inspect.RenewedOnOldPrimary {
 		return words.Prose(c.ExpiryFailover.FirstCheck())
 	}
 	return words.Prose(c.failoverBehindExpiry().FirstCheck())
 }
 
-// failoverBehindHold is the effect on a hold that draws attention because it was not released.
+// failoverBehindHold is what a failover may have done to a hold that is reported because it was not released.
 func (c Case) failoverBehindHold() inspect.FailoverEffect {
 	switch {
-	case c.mayBeStranded():
+	case c.mayStayAfterFailover():
 		return c.HoldFailover
 	case c.losesHolds() && !c.TakenOver:
 		return c.ExpiryFailover
@@ -92,14 +94,15 @@ func (c Case) failoverNote() text.Safe {
 	return ""
 }
 
-// earlierFailover is the evidence of a failover before the run. That may have been months ago, so it is no part of
-// the verdict. The finding about an expiry names it too, and is then the only evidence of it.
+// earlierFailover is the fact about a failover before the run. It is only evidence and no part of the verdict, since it
+// may have been months ago. It has no text if the finding about an expiry already names the failover.
 func (c Case) earlierFailover() Fact {
 	isNew := c.failoverBehindHold() == inspect.PossiblyCutOff && c.failoverBehindExpiry() != inspect.PossiblyCutOff
 	return Fact{AboutFailover, onlyIf(isNew, "time unknown; if during the hold, the release may have been lost")}
 }
 
-// failoverNote is for a list of suspects, unless the answer has begun with the failover.
+// failoverNote is the first suspect's note about a failover, for the headline. It is "" if the answer already begins
+// with the failover.
 func (s *Survey) failoverNote() text.Safe {
 	if len(s.Suspects) == 0 || len(s.Failovers()) > 0 {
 		return ""

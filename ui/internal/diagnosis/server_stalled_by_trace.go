@@ -10,8 +10,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A client whose attempt times out during a stall never learns that the server has granted it, and leaves its token
-// there. If dlock's own sample was the cause, that is no fault of the application.
+// A MONITOR sample can stall a server. A client whose attempt times out meanwhile never learns that it was granted, and
+// leaves its token behind. This file keeps an answer from blaming the application for that.
 
 // StallNotice says that a sample has stalled a server.
 func StallNotice(srv who.Server) text.Safe {
@@ -27,7 +27,8 @@ func (s *Survey) stallNotices() (paragraphs []text.Safe) {
 	return paragraphs
 }
 
-// mayStemFromStall reports whether the lock is stored on a server since about the time at which a sample stalled that.
+// mayStemFromStall reports whether the lock was written to a server at about the time when a sample stalled that
+// server.
 func (c explainedLock) mayStemFromStall() bool {
 	return slices.ContainsFunc(c.Run.StalledByTrace, func(srv who.Server) bool {
 		// The server runs the waiting commands after the stall, and the next poll finds their tokens.

@@ -11,9 +11,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// This file words what follows from the user's statements, and selects the stated leaders that are missing.
+// In a statement, the user says how long the locks of a glob may be held, or that they have a leader. This file words
+// what follows from that, and selects the stated leaders that are missing.
 
-// missingLeaders leaves out those that a named lock has nothing to do with.
+// missingLeaders returns the stated leaders that are missing. With a named key it keeps only those whose glob matches
+// that key.
 func (s *Survey) missingLeaders() []inspect.Leadership {
 	return slices.DeleteFunc(words.MissingLeaders(&s.Snapshot), func(l inspect.Leadership) bool {
 		statement := inspect.Statement{Glob: l.Glob}
@@ -21,12 +23,13 @@ func (s *Survey) missingLeaders() []inspect.Leadership {
 	})
 }
 
-// LacksLeaderForLong reports whether a missing leader is a problem.
+// LacksLeaderForLong reports whether a leader has been missing for long enough to be a problem.
 func (s *Survey) LacksLeaderForLong() bool {
 	return len(s.MissingLeaders) > 0 && s.MissingLeaders[0].IsProblem(s.At)
 }
 
-// countLeaderProblems leaves out a missing leader whose lock is a problem itself.
+// countLeaderProblems counts the missing leaders that are problems. It leaves out one whose lock is already among the
+// problems.
 func (s *Survey) countLeaderProblems() (n int) {
 	for _, l := range s.MissingLeaders {
 		if l.IsProblem(s.At) && !s.hasLapsedProblem(l) {
@@ -67,7 +70,8 @@ func (s *Survey) IsOnlyMissingLeader() bool {
 	return len(s.MissingLeaders) > 0 && s.IsMissing() && len(s.Commands) == 0 && !s.IsAmbiguous()
 }
 
-// statedSuspicion is that of a stated job with no other evidence against it than its length and its waiters.
+// statedSuspicion returns the suspicion of a lock with a stated hold limit. It does not apply if there is other
+// evidence against the lock than its age and its waiters.
 func (c Case) statedSuspicion() (suspicion Suspicion, applies bool) {
 	isJob := c.Standing == inspect.WithinLimit || c.Standing == inspect.AgeUnknown
 	isDecided := c.Conclusion != inspect.SeemsUndecided && c.Conclusion != inspect.SeemsSuspect
@@ -91,10 +95,11 @@ func (c Case) hasNormalAge() bool {
 	return isPlainJob && c.Standing == inspect.WithinLimit && c.Class() != Problem
 }
 
-// letItFinish comes before any other step for such a hold.
+// letItFinish is the first advice for a hold of normal age.
 const letItFinish = "Its age is normal, so wait for its holder to finish."
 
-// statedVerdict follows the key of a lock that is no problem. It is "" if other evidence says more.
+// statedVerdict is the verdict on a lock that has a statement and no problem. In the sentence it follows the lock's
+// key. It is "" if other evidence says more.
 func (c explainedLock) statedVerdict() text.Safe {
 	if c.Standing == inspect.Lapsed {
 		return "is a stated leader's lock, but its renewals have stopped"
@@ -114,7 +119,8 @@ func (c explainedLock) statedVerdict() text.Safe {
 	return "is held, and any length was stated as normal"
 }
 
-// withStated puts the statement about a lock before the usual hold time, which it replaces if that is unknown.
+// withStated adds the user's statement about a lock to its evidence. The statement precedes the usual hold time of a
+// job if that is known, and otherwise replaces it.
 func (c explainedLock) withStated(facts []Fact) []Fact {
 	if c.Lock.Stated == nil || len(facts) == 0 {
 		return facts
@@ -130,12 +136,12 @@ func (c explainedLock) withStated(facts []Fact) []Fact {
 	return slices.Replace(facts, at, at+1, stated)
 }
 
-// breaksStatement reports whether the lock's problem rests on what the user has stated, and so on no guess.
+// breaksStatement reports whether the lock is past its stated limit, or is a stated leader's and no longer renewed.
 func (c Case) breaksStatement() bool {
 	return c.Standing == inspect.PastLimit || c.Standing == inspect.Lapsed
 }
 
-// matchesOtherLimits reports whether the release of a leak by its glob may also take locks whose holds may last longer.
+// matchesOtherLimits reports whether releasing a leak by this glob could also remove locks that may be held for longer.
 func (c explainedLock) matchesOtherLimits(glob string) bool {
 	age := c.overdueAge()
 	own := c.Lock.Stated
@@ -165,7 +171,8 @@ func (c explainedLock) matchesOtherLimits(glob string) bool {
 	return slices.ContainsFunc(c.Snapshot.Statements, exemptsSome) || matchesLock(mayOutlast)
 }
 
-// endLeakWithOtherLimits releases one lock, since a typed release by age would take the others too.
+// endLeakWithOtherLimits returns the steps for such a leak. They release one lock only, since a release by glob and age
+// would remove healthy locks too.
 func (c explainedLock) endLeakWithOtherLimits(glob string) []Step {
 	if c.Named && c.asked != nil && c.asked.Status.Name == inspect.StatusLeaked {
 		c.Case = *c.asked

@@ -23,7 +23,7 @@ const (
 	StepDetails     StepKind = iota // read more about the lock
 	StepCheck                       // check the holder's process, and stop it; no release is offered
 	StepRelease                     // check that the holder is not running, and then release the lock
-	StepWait                        // wait for an expiry, or look for longer, after which there is a verdict
+	StepWait                        // wait for an expiry, or observe for longer
 	StepTrace                       // follow the lock's clients
 	StepFix                         // change the code, the servers or the permissions
 	StepReleaseLeak                 // release the overdue locks of a group
@@ -40,7 +40,8 @@ type Step struct {
 	// Short and Background divide Advice for the live view, whose panel has two lines for it. Short is what to do,
 	// as one clause without a full stop, and Background is the rest. Both are "" if Advice needs no shorter form.
 	Short, Background text.Safe
-	// IsLongerRun says that the command waits longer for the same fault, so that the answer needs no [Survey.WatchLonger].
+	// IsLongerRun says that the command already observes for longer, so that the answer need not add
+	// [Survey.WatchLonger].
 	IsLongerRun bool
 }
 
@@ -69,12 +70,11 @@ func IsGlob(argument string) bool { return strings.ContainsAny(argument, "*?") }
 // asGlob returns the glob that matches only this key.
 func asGlob(key string) string { return strings.TrimSuffix(dialect.PrefixGlob(key), "*") }
 
-// longestAdvisedRun is for how long a person would wait for an answer.
+// longestAdvisedRun is the longest --for that a step suggests, since a person would not wait longer for an answer.
 const longestAdvisedRun = 2 * time.Minute
 
-// runUntil returns the length of a run that lasts until a time if it could begin as this one has. A
-// new run must gather the evidence again, so it needs the time that has passed too. That also makes it
-// longer than this one.
+// runUntil returns the --for with which a new run would get as far as this one would at the given time. It includes the
+// time that has already passed, since a new run must gather the evidence again.
 func (w Writer) runUntil(until time.Time) time.Duration {
 	const margin, step = 5 * time.Second, 30 * time.Second
 	began := w.Run.Began
@@ -98,7 +98,8 @@ func lengthOption(length time.Duration) []string {
 	return []string{"--for", strconv.Itoa(int(length.Seconds())) + "s"}
 }
 
-// withNextVerdict gives a step the command for the next verdict on a lock.
+// withNextVerdict gives a step the command dlock why KEY. If the lock soon becomes a problem unless something changes,
+// the command observes until then.
 func (w Writer) withNextVerdict(c Case, step Step) Step {
 	step.Commands = w.Why(c.Lock.ID.Key)
 	if w.canWaitUntil(c.Due) {
@@ -108,8 +109,8 @@ func (w Writer) withNextVerdict(c Case, step Step) Step {
 	return step
 }
 
-// steps ends in something that the user can do. Only in a list of several locks does it refer to the
-// lock's own answer instead.
+// steps returns what the user can do about the lock. In a list of several locks, the step may only be to run dlock why
+// for this one.
 func (c explainedLock) steps() []Step {
 	switch {
 	case c.isUnreported(): // the store's reason says what to do
@@ -154,14 +155,17 @@ func (c explainedLock) refersToOwnAnswer() bool {
 		return false
 	}
 	lacksContent := c.mustShowContent() && !c.removesStored()
-	return lacksContent || !c.needsNoName()
+	return lacksContent || !c.getsStepsUnnamed()
 }
 
-// needsNoName reports whether a list of problems may end in the lock's own steps.
-func (c explainedLock) needsNoName() bool { return c.Lock == c.singledOut || c.needsOnlyHolderCheck() }
+// getsStepsUnnamed reports whether an answer about all locks may give this lock's own steps, although the user has not
+// named it.
+func (c explainedLock) getsStepsUnnamed() bool {
+	return c.Lock == c.singledOut || c.needsOnlyHolderCheck()
+}
 
-// needsOnlyHolderCheck reports whether the lock's own answer would add no evidence: it is clearly abandoned, breaks a
-// statement, or blocks clients and has no TTL, so that there is neither a renewal nor an expiry to wait for.
+// needsOnlyHolderCheck reports whether observing this lock alone would add no evidence. That holds if it is clearly
+// abandoned, breaks a statement, or blocks clients and has no TTL.
 func (c explainedLock) needsOnlyHolderCheck() bool {
 	if c.Several || len(c.Lock.Holders()) != 1 {
 		return false
@@ -177,8 +181,8 @@ func (c explainedLock) isLostWithoutTTL() bool {
 	return isPossiblyLost && c.Lock.State == inspect.Partial && c.Lock.Expiry.Never
 }
 
-// needsOnlyFix reports whether a change to the code is the whole answer. Another run would have to
-// gather the evidence again, and might be less sure.
+// needsOnlyFix reports whether a change to the code is the whole answer. No further run is suggested then, since it
+// might not see the bug again.
 func (c explainedLock) needsOnlyFix() bool {
 	isProven := c.hasConfirmedBug() || c.Status.Name == inspect.StatusConvoy && !c.Named
 	mayNeedRelease := c.mayAlsoBeAbandoned() || c.Holder.RenewedByWaiters
@@ -207,7 +211,7 @@ func (c explainedLock) summaryAdvice() text.Safe {
 	return c.causeAdvice()
 }
 
-// causeAdvice is that of the finding behind the lock's problem, or "".
+// causeAdvice is the advice of the finding behind the lock's problem, or "".
 func (c explainedLock) causeAdvice() text.Safe {
 	f := c.Cause()
 	if f == nil {
@@ -234,8 +238,8 @@ func (c explainedLock) follow(advice, lead text.Safe, length string) Step {
 	}
 }
 
-// followGroup is for a fault that is over, and that the next hold may repeat. With a key for each job, that hold has
-// another key.
+// followGroup is the step that traces the lock's whole group, to catch a fault that is over when it happens again. If
+// each job has its own key, that will be on another key.
 func (c explainedLock) followGroup(advice, lead text.Safe, length string) Step {
 	step := c.follow(advice, lead, length)
 	step.IsLongerRun = true
@@ -281,7 +285,7 @@ func (c explainedLock) withoutAlarm() []Step {
 			" If clients wait for it, change the code that sets it to delete it or to use a shorter TTL."
 		const short = "If clients wait for it, change the code to delete it or to use a shorter TTL"
 		return []Step{{Kind: StepFix, Advice: advice, Short: short, Background: namedLikeData}}
-	case isData: // only [explainedLock.withStored] offers to remove it
+	case isData: // only [explainedLock.withStored] offers to remove data
 		return nil
 	case c.mayOverlap():
 		return c.overlapSteps()
@@ -326,7 +330,7 @@ func (c explainedLock) whileHeld() (steps []Step) {
 	return append(steps, c.endHold()...)
 }
 
-// insteadOfRelease is a change to the code, for a lock whose holders are all running.
+// insteadOfRelease is the step that advises a change to the code, for a lock whose holders are all running.
 func insteadOfRelease(fix text.Safe) Step {
 	const noRelease = "A release does not help."
 	return Step{Kind: StepFix, Advice: noRelease + " " + fix + ".", Short: fix, Background: noRelease}

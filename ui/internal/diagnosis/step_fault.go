@@ -15,7 +15,7 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// fixFault has the steps for a problem that is not one hold that does not end.
+// fixFault returns the steps for any problem other than a stuck hold.
 func (c explainedLock) fixFault() []Step {
 	step := c.fixCause()
 	switch c.Status.Name {
@@ -41,7 +41,8 @@ func (c explainedLock) fixFault() []Step {
 	return []Step{step, c.followGroup("", "To follow its clients:", "1m")}
 }
 
-// endDeadlock has no order to fix if the holder waits for its own lock.
+// endDeadlock is the step for a deadlock. It advises a fixed order of acquisitions, unless the holder waits for its own
+// lock.
 func (c explainedLock) endDeadlock() Step {
 	const fixOrder = ", and fix the order in which the code acquires these locks"
 	const fixReentry = ", and do not acquire the lock again while holding it"
@@ -59,7 +60,8 @@ func (c explainedLock) endDeadlock() Step {
 	return step
 }
 
-// endUnknown adds a release to the fix if the nodes store different tokens.
+// endUnknown returns the steps for a lock whose state is unknown: the given fix, and a release if the nodes store
+// different tokens.
 func (c explainedLock) endUnknown(fix Step) []Step {
 	fix.Advice = cmp.Or(fix.Advice, "Restore the nodes that lack its token.")
 	if c.Lock.OnRedis() && c.Lock.Disputed() && !c.FreesItself {
@@ -73,12 +75,13 @@ func (c explainedLock) fixCause() Step {
 	if c.queuesBehindExpiries() {
 		return askForRelease()
 	}
-	step := Step{Kind: StepFix, Advice: c.causeAdvice(), Short: c.firstResponse()}
+	step := Step{Kind: StepFix, Advice: c.causeAdvice(), Short: c.shortAdvice()}
 	step.Background = onlyIf(step.Short != "", step.Advice)
 	return step
 }
 
-// OverdueAge is the age at which a hold of the lock's group is overdue, in whole minutes, as a release takes it.
+// OverdueAge is the age at which a hold of the lock's group is overdue, in whole minutes, as the value for
+// --if-held-for.
 func (c Case) OverdueAge() string { return strconv.Itoa(int(c.overdueAge().Minutes())) + "m" }
 
 func (c Case) overdueAge() time.Duration {
@@ -86,8 +89,8 @@ func (c Case) overdueAge() time.Duration {
 	return text.RoundUp(max(time.Minute, cmp.Or(stated, c.Usual.Limit)), time.Minute)
 }
 
-// endLeak offers one release for the group. That has to watch the keys: the ages are mostly estimates,
-// and this run has reset the idle times.
+// endLeak returns the steps for a leak, usually one release for the whole group. That release needs --watch, since the
+// ages are mostly estimates, and this run's reads have reset the idle times.
 func (c explainedLock) endLeak() []Step {
 	group := groupOf(c.Snapshot, c.Lock)
 	glob := mute.GlobOf(group)
@@ -96,13 +99,13 @@ func (c explainedLock) endLeak() []Step {
 		return c.endLeakOfPossibleData(glob)
 	}
 	left, expires := c.Lock.Expiry.Remaining(c.now)
-	if c.Named && expires && left < c.overdueAge() { // the watch would leave out this very lock
+	if c.Named && expires && left < c.overdueAge() { // the named lock would expire before --watch ends
 		return append(c.endHold(), c.fixCause())
 	}
 	if c.matchesOtherLimits(glob) {
 		return c.endLeakWithOtherLimits(glob)
 	}
-	if c.Lock.Stated == nil && matchesOtherGroups(c.Snapshot, glob, group) { // their healthy holds may last longer
+	if c.Lock.Stated == nil && matchesOtherGroups(c.Snapshot, glob, group) { // holds may last longer there
 		conditions = append(conditions, "--if-overdue")
 	}
 
@@ -123,8 +126,8 @@ func (c explainedLock) endLeak() []Step {
 	}}
 }
 
-// endLeakOfPossibleData is for keys that only their use or the user's glob shows to be locks. A queue's markers against
-// duplicates look the same, so a list leaves them out.
+// endLeakOfPossibleData returns the steps for a leak of keys that may be data, such as a queue's markers against
+// duplicates. dlock release leaves such keys out of a list, so the steps release only one.
 func (c explainedLock) endLeakOfPossibleData(glob string) []Step {
 	const check = "Make sure in the code that these keys are locks, not data, and that their holders are gone."
 	var which text.Safe = "one of them"
@@ -166,7 +169,7 @@ func matchesOtherGroups(s *inspect.Snapshot, glob, group string) bool {
 	return slices.ContainsFunc(s.Locks, isOtherLock) || slices.ContainsFunc(s.Groups, isOtherGroup)
 }
 
-// endPartial is for a token without a quorum, which stays until it expires or is released.
+// endPartial is the step for a token without a quorum, which stays until it expires or is released.
 func (c explainedLock) endPartial() Step {
 	const check = "Check that the holder is not running."
 	releases := c.releases()

@@ -50,9 +50,8 @@ func (c explainedLock) endHold() []Step {
 	return c.release()
 }
 
-// isKeptByWaiters reports whether waiters reset the lock's TTL, and the trace has not lately seen it
-// change hands. The age cannot show that: with a constant value it restarts at each new TTL, which may
-// be that of another hold.
+// isKeptByWaiters reports whether waiters keep resetting the lock's TTL, and the trace has not lately seen it change
+// hands. It does not use the age, since the age of a constant value restarts with each new TTL.
 func (c explainedLock) isKeptByWaiters() bool {
 	l := c.Lock
 	tracedAt := c.now
@@ -87,10 +86,10 @@ func (c explainedLock) stopIfStuck() Step {
 	}
 }
 
-// stopSession is for a store's session that works, waits, or serves other clients too. The store may
-// know the root blocker.
+// stopSession returns the steps for a lock outside Redis whose session is working, waits for another lock, or is shared
+// by a pooler. It offers no release.
 func (c explainedLock) stopSession() []Step {
-	// Ending the session would disconnect whichever client it serves at that moment.
+	// A pooler's session is not simply ended, since that would disconnect whichever client it serves at the moment.
 	const endLeak = "To end such a leak, have the pooler reconnect (RECONNECT in PgBouncer), " +
 		"and change the code to use pg_advisory_xact_lock."
 	leak := c.findingWithID(evidence.FindingPoolerLeak)
@@ -120,11 +119,11 @@ func (c explainedLock) stopSession() []Step {
 	return []Step{c.stopIfStuck()}
 }
 
-// endSession is for a store's holder that is not seen to work.
+// endSession is the step for a lock outside Redis whose holder is not seen to work.
 func (c explainedLock) endSession() Step {
 	l := c.Lock
 	advice := c.causeAdvice()
-	if len(l.Holders()) != 1 { // the store's advice names the one that matters, if it can
+	if len(l.Holders()) != 1 { // the finding's advice may name the holder that matters
 		return Step{
 			Kind:   StepCheck,
 			Advice: cmp.Or(advice, "Check that its holders are making progress, and stop those that are not."),
@@ -156,7 +155,7 @@ func (c explainedLock) endSession() Step {
 	}
 }
 
-// release is for a Redis lock whose holders are not seen to be alive.
+// release returns the steps that release a Redis lock whose holders are not seen to be alive.
 func (c explainedLock) release() []Step {
 	what := "that " + c.holderName() + " is not running"
 	lead := text.Safe("Then:")
@@ -189,8 +188,8 @@ func (c explainedLock) release() []Step {
 	}}
 }
 
-// withRenewalTrace puts a longer run before the check of a holder that renews less often than this run has watched,
-// since only a traced renewal gives its address.
+// withRenewalTrace puts a longer run before the step that checks the holder, if this run was too short to see a
+// renewal. Only a traced renewal gives the holder's address.
 func (c explainedLock) withRenewalTrace(check Step) []Step {
 	const margin = 5 * time.Second
 	client := c.client()

@@ -8,8 +8,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A holder that was not seen to be alive may still be running. This file decides when that rules out a release,
-// and words the doubt that goes with any other.
+// A holder that was not seen to be alive may still be running. This file decides when it is too early to advise a
+// release, and words the warning that comes with one.
 
 // expiresOrRenewsSoon reports whether a minute will either free the lock or show that its holder is running.
 // A healthy leader is in this state until dlock has seen its first renewal.
@@ -17,14 +17,15 @@ func (c Case) expiresOrRenewsSoon() bool {
 	return c.Lock.OnRedis() && c.FreesItself && !c.Holder.RenewedByWaiters
 }
 
-// storedExpiresSoon reports whether waiting replaces the removal of a key in an unknown format. A reset of its TTL
-// ends that, since it may come from a waiter or from the holder of another entry, and the key would never expire.
+// storedExpiresSoon reports whether the user should wait for a key in an unknown format to expire, instead of removing
+// it. It is false once clients reset the key's TTL, since the key may then never expire.
 func (c explainedLock) storedExpiresSoon() bool {
 	stored := c.Run.Stored
-	// Polling misses the resets of a collection's TTL, so the advised run must not advise another.
+	// Polling misses the resets of a collection's TTL. If this run has already waited a minute, it must not advise
+	// another.
 	const almostAMinute = 50 * time.Second
 	hasWaited := c.now.Sub(c.Run.Began) >= almostAMinute
-	mayStay := c.ttlMoves() || hasWaited
+	mayStay := c.isTTLBeingReset() || hasWaited
 	if mayStay || stored.picked != "" || c.Class() == Problem {
 		return false
 	}
@@ -32,8 +33,8 @@ func (c explainedLock) storedExpiresSoon() bool {
 	return expires && left < time.Minute
 }
 
-// mayRenewRarely reports whether less than half of the TTL is known to have passed, in a group without history.
-// Many leaders renew only then.
+// mayRenewRarely reports whether the holder may be a leader whose first renewal is still to come. Many leaders renew
+// only after half of the TTL.
 func (c Case) mayRenewRarely() bool {
 	left, expires := c.Lock.Expiry.Remaining(c.at)
 	wasNeverRenewed := c.Holder.Renewal == inspect.RenewalUnknown || c.Holder.Renewal == inspect.RenewalAbsent
@@ -61,8 +62,9 @@ func (c explainedLock) waitForEvidence() (step Step, isTooEarly bool) {
 // mayBeLeftToExpire reports whether waiting for the TTL is an alternative to a release.
 func (c explainedLock) mayBeLeftToExpire() bool { return c.FreesItself && !c.isKeptByWaiters() }
 
-// doubt names what else looks like an abandoned lock, and what tells them apart. A release command never stands
-// without it. own leaves out what is true of keys in general, for the live view, whose release has a dialog.
+// doubt returns the warnings that precede a release command: what else looks like an abandoned lock, and how to tell.
+// all is the whole text. own has only what is specific to this lock, for the live view, whose release dialog has the
+// rest.
 func (c explainedLock) doubt() (all, own text.Safe) {
 	switch {
 	case c.hasNormalAge():

@@ -66,7 +66,7 @@ func TestAHolderMayRenewRarelyUntilHalfOfItsTTL(t *testing.T) {
 		{41 * time.Minute, inspect.Usual{}, "!renews rarely"},
 		{time.Minute, usual, "!renews rarely"},
 	} {
-		a := assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Usual: c.usual}
+		a := assessment{Status: mayBlock, Conclusion: inspect.SeemsStuck, Usual: c.usual}
 		a.Holder.Quiet = c.quiet
 		wantIn(t, flat(stepsOfNamed(a, func(*inspect.Lock) {})...), c.want, release)
 	}

@@ -7,16 +7,16 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// firstResponse is a finding's advice in the two lines of the panel: what to check, with the cause or the fix if
-// that is known. It is "" if the finding's advice must do.
-func (c explainedLock) firstResponse() text.Safe {
-	response := c.responseToFailover()
-	if response != "" {
-		return response
+// shortAdvice is a short form of a finding's advice, for the two lines that the live view has for it. It is "" if
+// there is no short form.
+func (c explainedLock) shortAdvice() text.Safe {
+	advice := c.shortAdviceOnFailover()
+	if advice != "" {
+		return advice
 	}
 	switch c.Status.Name {
 	case inspect.StatusTwoHolders:
-		return c.responseToTwoHolders()
+		return c.shortAdviceOnTwoHolders()
 	case inspect.StatusLost:
 		return "Check whether " + c.lostHolder() + " is still running; if so, stop it"
 	case inspect.StatusConvoy:
@@ -29,10 +29,10 @@ func (c explainedLock) firstResponse() text.Safe {
 		}
 		return "Do not restart any node that stores it"
 	}
-	return responseToBug(c.harmfulBug())
+	return shortAdviceOnBug(c.harmfulBug())
 }
 
-// lostHolder has a name only if the nodes store another client's token, or did so last.
+// lostHolder names the client that has lost the lock, or describes it if its name is unknown.
 func (c explainedLock) lostHolder() text.Safe {
 	o, isLost := c.Lock.LostHolder()
 	client := lockdesc.ClientOf(c.Lock, &o)
@@ -44,7 +44,7 @@ func (c explainedLock) lostHolder() text.Safe {
 
 const afterStoppedRenewals = "Renewals stopped: look for a pause or crash, and for work done twice"
 
-func (c explainedLock) responseToTwoHolders() text.Safe {
+func (c explainedLock) shortAdviceOnTwoHolders() text.Safe {
 	cause := c.Cause()
 	switch {
 	case cause != nil && cause.RenewalsStopped:
@@ -55,7 +55,7 @@ func (c explainedLock) responseToTwoHolders() text.Safe {
 	return "Check whether work was done twice; if both holders still run, stop one"
 }
 
-func responseToBug(bug *inspect.Finding) text.Safe {
+func shortAdviceOnBug(bug *inspect.Finding) text.Safe {
 	const check = "Check whether work was done twice, and "
 	switch {
 	case bug == nil:

@@ -9,10 +9,10 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// Advice is no stronger than its verdict. This file says what would settle a suspect, which replaces the advice to
-// release it unless the user has asked about that lock.
+// A suspect may be healthy, so dlock advises its release only if the user has asked about that lock. This file words
+// the step that is given instead: what would show whether the suspect is stuck.
 
-// whatSettles returns the step for a hold that time will settle. subject stands for the lock.
+// whatSettles returns the step for a suspect, if waiting will show whether it is stuck. subject stands for the lock.
 func (w Writer) whatSettles(c Case, subject text.Safe) (step Step, canWait bool) {
 	now := w.Snapshot.At
 	switch {
@@ -27,7 +27,8 @@ func (w Writer) whatSettles(c Case, subject text.Safe) (step Step, canWait bool)
 	return Step{}, false
 }
 
-// whenDue is a countdown only in the live view, since a command's next run must gather the evidence again.
+// whenDue says when a suspect becomes a problem. Only the live view gets a countdown. A command gets the length of a
+// run, since its next run must gather the evidence again.
 func (w Writer) whenDue(due time.Time) text.Safe {
 	since := func(start time.Time) text.Safe {
 		return text.Steady(text.RoundUp(max(time.Second, due.Sub(start)), time.Second))
@@ -58,8 +59,8 @@ func (w Writer) askAbout(c Case, subject text.Safe) Step {
 	return w.withNextVerdict(c, Step{Advice: settles.Advice, Lead: "If " + subject + " belongs to the work that is stuck:"})
 }
 
-// ExplainUnasked is [Writer.Explain] for a lock that dlock has pointed out, or that the cursor happens to be on. Only a
-// problem gets advice to release it there.
+// ExplainUnasked is [Writer.Explain] for a lock that the user has not chosen, such as the one under the cursor. It
+// advises a release only if the lock is a problem.
 func (w Writer) ExplainUnasked(c Case) Answer {
 	answer := w.Explain(c)
 	isRelease := func(s Step) bool { return s.Kind == StepRelease }

@@ -99,7 +99,8 @@ func isAction(s Step) bool {
 	return false
 }
 
-// outlivesAFix reports whether waiters keep a lock whose holder may be dead. A change to the code does not restart that work.
+// outlivesAFix reports whether waiters keep a lock whose holder may be dead. A change to the code does not restart that
+// work.
 func outlivesAFix(form string, a assessment) bool {
 	return form == "a bug" && a.Holder.RenewedByWaiters && a.Demand.Any() && a.Age != young
 }

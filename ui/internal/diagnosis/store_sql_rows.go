@@ -24,7 +24,8 @@ func (s *Survey) NamesTable() bool {
 	return s.IsMissing() && s.Rows.Result != nil && len(s.Rows.Tables) > 0
 }
 
-// ExplainRow words the verdict on a row. Its step has the UPDATE, where there is one.
+// ExplainRow words the verdict on a row of a lock table. Its step has the UPDATE that releases the row, if dlock can
+// offer one.
 func (w Writer) ExplainRow(row lockrows.Row) Answer {
 	const noZone = " as stored; without a time zone, "
 	sentence := w.Voice.Key(row.Key) + " stayed held for " + text.Brief(row.Unchanged) +
@@ -147,7 +148,7 @@ func (s *Survey) RowsSentence() text.Safe {
 	return words.Plural(len(rows), "row", "rows") + " stayed held for " + text.Brief(shortestWatch(rows)) + "."
 }
 
-// RowList is a table of the rows that stayed held.
+// RowList is the list of the SQL rows that stayed held.
 type RowList struct {
 	Title text.Safe
 	Lines []RowLine
@@ -252,8 +253,8 @@ func (s *Survey) unreadTables() int {
 	return len(s.tablesWhere(func(t lockrows.Table) bool { return t.Unread != lockrows.WasRead }))
 }
 
-// rowGaps never make the answer incomplete, since a monitoring role may read no table, and its checks
-// must not fail for that.
+// rowGaps returns the gaps about lock tables. They never make the answer incomplete, since a monitoring role may be
+// unable to read any table, and its checks must still pass.
 func (s *Survey) rowGaps(w Writer) (gaps []Gap) {
 	r := s.Rows.Result
 	switch {

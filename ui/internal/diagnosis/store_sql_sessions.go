@@ -14,7 +14,8 @@ import (
 
 // This file has what differs for the locks of SQL sessions.
 
-// KnownName is the name or the program of a lock whose key has only a number, or "".
+// KnownName returns a readable name for an SQL lock whose key has only a number, or "". That is the name from which the
+// number was derived, or the program that uses it.
 func KnownName(l *inspect.Lock) string {
 	if stores.Of(l.Habits.Store).SQL == 0 {
 		return ""
@@ -27,7 +28,7 @@ func KnownName(l *inspect.Lock) string {
 	return l.AdvisoryName()
 }
 
-// keyWithName keeps the key, since commands take it.
+// keyWithName returns a lock's key, followed by its [KnownName] if it has one. The key stays, since commands need it.
 func keyWithName(v words.Voice, l *inspect.Lock) text.Safe {
 	name := KnownName(l)
 	if name == "" {
@@ -36,7 +37,7 @@ func keyWithName(v words.Voice, l *inspect.Lock) text.Safe {
 	return v.Key(l.ID.Key) + " (" + text.Name(name) + ")"
 }
 
-// standsForTransaction reports whether a lock is a whole open transaction.
+// standsForTransaction reports whether a lock is dlock's entry for a whole open transaction.
 func standsForTransaction(l *inspect.Lock) bool {
 	return l.Kind == dialect.Object && l.State == inspect.Held && strings.Contains(l.ID.Key, "/transaction:")
 }
@@ -47,7 +48,8 @@ func (c Case) isTransaction() bool { return standsForTransaction(c.Lock) && !c.D
 
 const transactionHolds = "It keeps its row locks, and blocks an ALTER of any table that it has used"
 
-// heldByOldTransaction is the verdict on a lock without a problem whose transaction is not idle. It follows the key.
+// heldByOldTransaction is the verdict on a lock of a long, busy transaction that is no problem. In the sentence it
+// follows the lock's key.
 func (c Case) heldByOldTransaction() text.Safe {
 	switch {
 	case c.isTransaction():
@@ -58,7 +60,8 @@ func (c Case) heldByOldTransaction() text.Safe {
 	return "is held by a long-running transaction"
 }
 
-// heldWhileIdle is the verdict on a lock with an idle holder and without a problem. It follows the key.
+// heldWhileIdle is the verdict on a lock of an idle session that is no problem. In the sentence it follows the lock's
+// key.
 func (c Case) heldWhileIdle() text.Safe {
 	switch {
 	case c.isTransaction():
@@ -78,7 +81,8 @@ func (c Case) isOnlyLongRunning() bool {
 
 const statementRunsOn = "A statement can keep running, with its locks, after its client has exited."
 
-// cancelStatement has its SQL in the advice, since the commands of a step are for a shell.
+// cancelStatement is the step for a long-running statement. Its SQL is part of the advice, since the commands of a step
+// are for a shell.
 func (c explainedLock) cancelStatement() Step {
 	cancel := "cancel it in psql: " + text.Clean(c.Lock.EndStatement())
 	return Step{
@@ -89,7 +93,8 @@ func (c explainedLock) cancelStatement() Step {
 	}
 }
 
-// sessionFacts identify the session of a chosen lock's only holder, and the statement that it is running.
+// sessionFacts describe the session of the lock's only holder, and the statement that it is running. Only a lock that
+// the user has chosen gets them.
 func (c explainedLock) sessionFacts() (facts []Fact) {
 	session := c.Lock.HolderSession()
 	if !c.Named || session.Description == "" {
@@ -120,8 +125,8 @@ func (s *Survey) dropExplainedTransactions() {
 	})
 }
 
-// lockToRelease prefers the idle holder's transaction, since a release does not find a row or a table
-// between two short waits.
+// lockToRelease returns the lock to name in the release command, and a note on it. For a row or table with an idle
+// holder it prefers the holder's transaction, since the server lists a row or table only while a client waits for it.
 func (c explainedLock) lockToRelease() (_ *inspect.Lock, note text.Safe) {
 	isIdleOnRowOrTable := c.Holder.Idle && dialect.ListedWhileAwaited(c.Lock.Kind)
 	if !isIdleOnRowOrTable || c.isTransaction() || c.Demand.LongWait(c.now) {

@@ -14,7 +14,8 @@ func (c Case) isUnrecognised() bool {
 	return slices.ContainsFunc(c.Lock.Copies, inspect.Copy.Unrecognised)
 }
 
-// unrecognised leaves the removal to the store's own client, since dlock deletes no keys there.
+// unrecognised is the answer about such a key. It leaves the removal to the store's own client, since dlock deletes no
+// keys there.
 func (c explainedLock) unrecognised() Answer {
 	var end text.Safe = "An ephemeral node then ends with its session; delete a persistent one with zkCli.sh."
 	if c.Lock.Habits.Store == dialect.Etcd {

@@ -11,23 +11,23 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// leak is the holds of one group that do not end. A survey reports them as one problem, although each
-// one that a client wants has an alarm of its own.
+// leak is the holds of one group that do not end. A survey reports them as one problem, even if some have an alarm of
+// their own because clients want them.
 type leak struct {
 	group          string
 	size           int
-	wanted         []string // keys
+	wanted         []string // the keys that clients want
 	oldest, newest Case
 	mostWanted     Case
 	holders        leakHolders
-	// worst gives the leak its place among the problems.
+	// worst is the most harmful lock, which gives the leak its place among the problems.
 	worst Case
 	// mayBeLarger says that size is a lower bound: some keys were not read, or some holds are too new to classify.
 	mayBeLarger bool
 }
 
-// mayBeLeaked reports whether a lock is part of its group's leak, if there is one. A release of the
-// group does not stop a holder that renews, and does not fix a bug.
+// mayBeLeaked reports whether a lock is part of its group's leak, if there is one. A lock that is renewed or has a bug
+// stays a separate problem, since the release of the leak would not solve it.
 func (c Case) mayBeLeaked() bool {
 	hasOtherCause := c.Holder.Renewal == inspect.RenewalOnTime || c.harmfulBug() != nil
 	hasLeakStatus := c.Status.Name == inspect.StatusLeak || c.Status.Name == inspect.StatusLeaked
@@ -55,8 +55,8 @@ func (k *leak) add(c Case) {
 	}
 }
 
-// joinLeaks ties the problems to their leaks, and removes the suspects that those count. They stay if
-// the first lock of their leak is muted.
+// joinLeaks collects the locks of each leak, and links each problem to its leak. It removes the suspects that a leak
+// already counts. A group has a leak only if one of its problems has the status LEAK.
 func (s *Survey) joinLeaks(assess func(*inspect.Lock) inspect.Assessment) {
 	s.leaks = make(map[string]*leak)
 	hasUnreadKeys := !s.isScanned() || s.Scan.Pending+s.Scan.Unread+s.Scan.Capped > 0 || s.NodeTrouble
@@ -101,7 +101,7 @@ func (s *Survey) leakOf(c Case) *leak {
 	return s.leaks[s.groupOf(c.Lock)]
 }
 
-// FollowsLeak reports whether the answer about another lock, which has the status of the leak, covers this one.
+// FollowsLeak reports whether the lock is part of a leak for which another lock stands in the answer.
 func (c Case) FollowsLeak() bool { return c.leak != nil && c.Status.Name != inspect.StatusLeak }
 
 // LeakGroup returns the pattern of the leak that counts the lock, or "".
@@ -112,7 +112,7 @@ func (c Case) LeakGroup() string {
 	return c.leak.group
 }
 
-// LeakSize is how many locks the leak has that counts this one, or 0.
+// LeakSize is the number of locks in this lock's leak, or 0 if it has none.
 func (c Case) LeakSize() int {
 	if c.leak == nil {
 		return 0
@@ -120,7 +120,7 @@ func (c Case) LeakSize() int {
 	return c.leak.size
 }
 
-// RankedAs returns the case that decides the place of this one.
+// RankedAs returns the case that decides this one's place in a list: the worst lock of its leak, or else itself.
 func (c Case) RankedAs() Case {
 	if c.leak == nil {
 		return c
@@ -128,7 +128,8 @@ func (c Case) RankedAs() Case {
 	return c.leak.worst
 }
 
-// leakEvidence replaces the finding, whose count leaves out the locks that clients want.
+// leakEvidence is the evidence about a whole leak. It omits the text of the finding, whose count leaves out the locks
+// that clients want.
 func (c explainedLock) leakEvidence() []Fact {
 	k := c.leak
 	var waiting, rate, lastRelease text.Safe
@@ -203,7 +204,7 @@ func (counts leakHolders) add(l *inspect.Lock) {
 	}
 }
 
-// shared names the holder of most of so many locks, or is "".
+// shared names the client that holds more than half of a leak of this size, or is "".
 func (counts leakHolders) shared(size int) text.Safe {
 	for holder, n := range counts {
 		if 2*n > size {

@@ -11,10 +11,9 @@ import (
 // calls it a problem.
 const minAgeWithoutTTL = 5 * time.Second
 
-// awaitingAge postpones the problem of a lock that has no TTL and was only just found. Several
-// libraries set none, so on a busy system some run always ends on a hold of which nothing shows yet
-// that it is young.
-func awaitingAge(assess func(*inspect.Lock) inspect.Assessment, now time.Time) func(*inspect.Lock) inspect.Assessment {
+// withMinAge wraps assess so that a lock without a TTL is no problem until it is minAgeWithoutTTL old. Several
+// libraries set no TTL, so on a busy system a run would otherwise often report a healthy hold that has just begun.
+func withMinAge(assess func(*inspect.Lock) inspect.Assessment, now time.Time) func(*inspect.Lock) inspect.Assessment {
 	return func(l *inspect.Lock) inspect.Assessment {
 		a := assess(l)
 		due := cmp.Or(a.Age.Since(), now).Add(minAgeWithoutTTL)
