@@ -240,7 +240,7 @@ func (s *Session) polledStates(
 	ctx context.Context, keys []string, sampled []*server, serverOf func(string) *server,
 ) map[string]*inspect.Lock {
 	const quietTime = 3 * time.Second
-	polled := s.Polled.locks()
+	polled := s.Polled.locks(keys)
 	states := make(map[string]*inspect.Lock)
 	for _, srv := range sampled {
 		quiet := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {

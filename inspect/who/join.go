@@ -29,12 +29,16 @@ func (p *Polled) Join(r Report, named []string) Report {
 	r.Findings = slices.Clone(r.Findings)
 
 	p.review()
-	states := locksByKey(p.polling.Last)
-	p.addUnsampledLocks(&r, named, states)
+	sampled := len(r.Locks)
+	p.addUnsampledLocks(&r, named)
+	states := locksWithKeys(p.polling.Last, keysOfLocks(r.Locks))
 
 	groupOf := groupLookup(p.log)
 	for i := range r.Locks {
 		l := &r.Locks[i]
+		if i >= sampled {
+			l.State = cmp.Or(states[l.Key], &inspect.Lock{ID: inspect.ID{Key: l.Key}, State: inspect.Expired})
+		}
 		l.Holds = inspect.WithRunning(p.log.History(l.Key), states[l.Key])
 		l.dropHoldsWithoutQuorum()
 		l.takenOver = p.log.LastTakeover(l.Key)
@@ -48,7 +52,8 @@ func (p *Polled) Join(r Report, named []string) Report {
 	return r
 }
 
-func (p *Polled) addUnsampledLocks(r *Report, named []string, states map[string]*inspect.Lock) {
+// addUnsampledLocks leaves it to the caller to set their states.
+func (p *Polled) addUnsampledLocks(r *Report, named []string) {
 	wanted := slices.Concat(named, slices.Sorted(maps.Keys(p.stuck)), slices.Sorted(maps.Keys(p.incidents)))
 	for _, skip := range r.Reach.Skips {
 		wanted = append(wanted, skip.Keys[0])
@@ -66,9 +71,16 @@ func (p *Polled) addUnsampledLocks(r *Report, named []string, states map[string]
 			continue
 		}
 		listed[key] = true
-		gone := &inspect.Lock{ID: inspect.ID{Key: key}, State: inspect.Expired}
-		r.Locks = append(r.Locks, Lock{Key: key, State: cmp.Or(states[key], gone), At: r.At})
+		r.Locks = append(r.Locks, Lock{Key: key, At: r.At})
 	}
+}
+
+func keysOfLocks(locks []Lock) []string {
+	keys := make([]string, len(locks))
+	for i := range locks {
+		keys[i] = locks[i].Key
+	}
+	return keys
 }
 
 // addFindings reports the polled incidents of a lock, after completing them from its holds.

@@ -280,11 +280,32 @@ func hasNoReply(n inspect.NodeStatus) bool {
 	return n.State == inspect.NodeDown || n.State == inspect.NodePending
 }
 
-// locks returns those of the last snapshot, by key.
-func (p *Polled) locks() map[string]*inspect.Lock {
+// locks returns those of the last snapshot that have these keys.
+func (p *Polled) locks(keys []string) map[string]*inspect.Lock {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return locksByKey(p.polling.Last)
+	return locksWithKeys(p.polling.Last, keys)
+}
+
+// locksWithKeys maps each key to its lock, or to nil if the snapshot has none. A report has a few hundred locks, and is
+// made several times a second, so it must not index all locks of a snapshot.
+func locksWithKeys(s inspect.Snapshot, keys []string) map[string]*inspect.Lock {
+	byKey := make(map[string]*inspect.Lock, len(keys))
+	for _, key := range keys {
+		byKey[key] = nil
+	}
+	missing := len(byKey)
+	for _, l := range s.Locks {
+		if missing == 0 {
+			break
+		}
+		found, isWanted := byKey[l.ID.Key]
+		if isWanted && found == nil {
+			byKey[l.ID.Key] = l
+			missing--
+		}
+	}
+	return byKey
 }
 
 func locksByKey(s inspect.Snapshot) map[string]*inspect.Lock {
