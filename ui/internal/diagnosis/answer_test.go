@@ -343,7 +343,7 @@ func TestTheAdvisedRunReachesTheRule(t *testing.T) {
 		s := diagnosistest.New()
 		s.Add("job:*", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, Due: now.Add(c.left)})
 		survey := surveyOf(s, c.ran)
-		got := flat(survey.SuspectList(survey.writer(), 1, 0).Step)
+		got := flat(survey.suspectList(1, 0).Step)
 		if !strings.HasSuffix(got, "dlock why "+text.Shell(`job:\*`)+c.want) {
 			t.Errorf("after %v with %v left: %s", c.ran, c.left, got)
 		}

@@ -31,6 +31,10 @@ func untraced(r *Run) { r.Traced, r.NoTrace = 0, "the server does not support MO
 
 func (s *Survey) writer() Writer { return s.Writer(words.Voice{}, cmdline.Access{}) }
 
+func (s *Survey) suspectList(few, spare int) List {
+	return s.SuspectList(s.writer(), s.Alike(s.Suspects), few, spare)
+}
+
 // flat has the advice of the steps, each followed by its commands.
 func flat(steps ...Step) string {
 	var all []string

@@ -76,13 +76,12 @@ func (w Writer) ProblemList(sets [][]*Case) List {
 	return list
 }
 
-// SuspectList returns the table of suspects, with the headline as its title. The survey must have some. Quiet, renewed
-// and young locks are common on a healthy system, so they get one row for a group, and each of these kinds at most few
-// rows. Up to spare groups of quiet locks get a second row.
-func (s *Survey) SuspectList(w Writer, few, spare int) (list List) {
+// SuspectList returns the table of suspects, with the headline as its title. sets is [Survey.Alike] of the suspects,
+// and must not be empty. Quiet, renewed and young locks are common on a healthy system, so they get one row for a
+// group, and each of these kinds at most few rows. Up to spare groups of quiet locks get a second row.
+func (s *Survey) SuspectList(w Writer, sets [][]*Case, few, spare int) (list List) {
 	const mostRows, mostOfGroup = 20, 3
 	var rows [NoSuspicion]int
-	sets := s.Alike(s.Suspects)
 	spare = min(spare, few-countQuietSets(sets))
 	for _, set := range sets {
 		kind := set[0].Suspicion

@@ -22,7 +22,7 @@ func addGroup(s *scene, name string, a assessment, expiries ...inspect.Expiry) {
 func suspectRows(s *scene, few, spare int) string {
 	survey := surveyOf(s, 14*time.Second)
 	var rows []string
-	for _, r := range survey.SuspectList(survey.writer(), few, spare).Rows {
+	for _, r := range survey.suspectList(few, spare).Rows {
 		rows = append(rows, fmt.Sprint(r.Key, "+", r.Others))
 	}
 	return strings.Join(rows, " ")

@@ -56,7 +56,7 @@ func TestARowNamesItsHolder(t *testing.T) {
 		l := s.Add("nightly", assessment{Conclusion: inspect.SeemsSuspect, Holder: holder, Demand: wanted})
 		l.Owners[0].Name = "web-1"
 		survey := surveyOf(s, 14*time.Second)
-		got := survey.SuspectList(survey.writer(), 3, 0).Rows[0].Holder
+		got := survey.suspectList(3, 0).Rows[0].Holder
 		if string(got) != want {
 			t.Errorf("%q, want %q", got, want)
 		}
@@ -82,7 +82,7 @@ func TestALongReportIsOneQuietRow(t *testing.T) {
 	if all.Count() != 0 || !all.IsComplete() || len(all.Suspects) != 1 || all.Suspects[0].Kind() != "quiet" {
 		t.Fatalf("%d problems, suspects %+v", all.Count(), all.Suspects)
 	}
-	wantIn(t, fmt.Sprint(all.SuspectList(all.writer(), 3, 0)), "still held", "!not renewed")
+	wantIn(t, fmt.Sprint(all.suspectList(3, 0)), "still held", "!not renewed")
 	named := surveyOf(s, 14*time.Second, asking(key))
 	wantIn(t, fmt.Sprint(named.writer().Explain(*named.Asked)), "long-running", "making progress", "!dlock release")
 }
@@ -92,7 +92,7 @@ func TestAMaskedHolderIsShownAsInAList(t *testing.T) {
 	s := diagnosistest.New()
 	s.Add("nightly", assessment{}).Owners[0].Token = masked
 	survey := surveyOf(s, 14*time.Second)
-	wantIn(t, string(survey.SuspectList(survey.writer(), 3, 0).Rows[0].Holder), masked)
+	wantIn(t, string(survey.suspectList(3, 0).Rows[0].Holder), masked)
 	wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Suspects[0]).Evidence), "holder "+masked)
 }
 
@@ -101,7 +101,7 @@ func TestStarvationCountsTheAttemptsOfAllHolds(t *testing.T) {
 	l := s.Add("sync", assessment{Conclusion: inspect.SeemsSuspect, Demand: triedOnce, SoleWinner: "10.0.0.7"})
 	l.Heard = &inspect.Heard{At: now, For: 14 * time.Second, Acquisitions: 72, FailedAttempts: 28}
 	survey := surveyOf(s, 14*time.Second)
-	wantIn(t, fmt.Sprint(survey.SuspectList(survey.writer(), 3, 0).Rows), "last: 10.0.0.7", "28 in 14s")
+	wantIn(t, fmt.Sprint(survey.suspectList(3, 0).Rows), "last: 10.0.0.7", "28 in 14s")
 	wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Suspects[0]).Evidence), "28 attempts refused in 14s")
 }
 

@@ -9,6 +9,14 @@ import (
 	"dlock/inspect"
 )
 
+// rank puts the lists of a survey into the order in which an answer has them.
+func (s *Survey) rank() {
+	s.countQuiet()
+	sortCases(s.Problems)
+	sortCases(s.Suspects)
+	sortCases(s.Degraded)
+}
+
 // Compare puts the problems first, the most harmful at the top, and then the suspects, the most unusual at the top. The
 // locks of a leak stay together, at the place of the most harmful one.
 func Compare(a, b Case) int { return CompareWith(a, b, cmp.Compare[string]) }

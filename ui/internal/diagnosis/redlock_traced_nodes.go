@@ -38,7 +38,7 @@ func (s *Survey) UncheckedNodes() (names []string) {
 // reads them. It is incomplete only if the trace had to stay on a node that a lock's clients may not use.
 func (s *Survey) untracedNodes() Gap {
 	traced := s.TracedNodes()
-	if slices.ContainsFunc(s.longOrAskedHolds(), s.isOutsideTrace) {
+	if len(s.Monitored) > 0 && slices.ContainsFunc(s.longOrAskedHolds(), s.isOutsideTrace) {
 		monitored := words.Listed(s.Monitored)
 		return Gap{
 			What: "the waiters of a lock that is not stored on " + words.Listed(traced) +

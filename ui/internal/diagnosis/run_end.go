@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
@@ -104,6 +105,14 @@ func (s *Survey) LateLeftovers() (keys []string) {
 // isFoundLate reports whether a hold would be a suspect if it were known to be older.
 func (s *Survey) isFoundLate(c Case) bool {
 	return c.Lock.OnRedis() && c.wouldStayIfAbandoned() && !c.isOld(s.At) && !s.beganMeanwhile(c)
+}
+
+func (s *Survey) addFoundLate(c Case) {
+	s.foundLate = append(s.foundLate, c.Lock.ID.Key)
+	since := c.Age.Since()
+	if !since.IsZero() {
+		s.FoundLateUntil = timeorder.Later(s.FoundLateUntil, since.Add(inspect.LongWait))
+	}
 }
 
 // FoundLate returns the sorted keys of the holds that are worth watching for some more seconds.

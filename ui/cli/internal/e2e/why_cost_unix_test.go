@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/clitest"
@@ -36,6 +38,43 @@ func BenchmarkWhyCost(b *testing.B) {
 			b.ReportMetric(cost.cpu.Seconds(), "cpu-s")
 			b.ReportMetric(cost.peakMB, "peak-MB")
 		})
+	}
+}
+
+// BenchmarkWhyBare measures dlock why without options, among plain locks in 30 groups that all stay held.
+//
+//	go test ./ui/cli/internal/e2e -run - -bench WhyBare -benchtime 1x
+func BenchmarkWhyBare(b *testing.B) {
+	program := clitest.BuildProgram(b)
+	defer debug.SetGCPercent(debug.SetGCPercent(50))
+	for _, locks := range []int{10_000, 100_000} {
+		b.Run(fmt.Sprintf("locks=%d", locks), func(b *testing.B) {
+			l := labtest.Start(b, lab.Config{Nodes: 1, Kind: lab.Process})
+			fillWithPlainLocks(b, l, locks)
+			var cost processCost
+			for b.Loop() {
+				cost = runMeasured(b, program, l, "locks stayed held", "why")
+			}
+			b.ReportMetric(cost.cpu.Seconds(), "cpu-s")
+			b.ReportMetric(cost.peakMB, "peak-MB")
+		})
+	}
+}
+
+func fillWithPlainLocks(b *testing.B, l *lab.Lab, locks int) {
+	b.Helper()
+	var groups []string
+	for _, service := range []string{"order", "invoice", "user", "cart", "ship", "mail"} {
+		for _, job := range []string{"update", "sync", "export", "import", "audit"} {
+			groups = append(groups, service+job)
+		}
+	}
+	pipe := labtest.Client(b, l.Nodes()[0]).Pipeline()
+	for i := range locks {
+		pipe.Set(b.Context(), fmt.Sprintf("lock:%s:%d", groups[i%len(groups)], i), uuid.NewString(), 2*time.Hour)
+	}
+	if _, err := pipe.Exec(b.Context()); err != nil {
+		b.Fatal(err)
 	}
 }
 

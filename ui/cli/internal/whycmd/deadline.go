@@ -20,6 +20,18 @@ const (
 type extension struct {
 	hasBegun bool
 	awaited  []string
+	// expectedEnd is when the awaited holds will be known to stay. It is zero once that time has been reached.
+	expectedEnd time.Time
+}
+
+// reachesExpectedEnd is true once, for the first snapshot whose survey should end the extension. Among many locks the
+// next regular survey may be many seconds later.
+func (e *extension) reachesExpectedEnd(at time.Time) bool {
+	if e.expectedEnd.IsZero() || at.Before(e.expectedEnd) {
+		return false
+	}
+	e.expectedEnd = time.Time{}
+	return true
 }
 
 func (e *extension) isOver(s *diagnosis.Survey) bool {
@@ -28,6 +40,7 @@ func (e *extension) isOver(s *diagnosis.Survey) bool {
 	if !e.hasBegun {
 		e.hasBegun = true
 		e.awaited = slices.Clone(late)
+		e.expectedEnd = s.FoundLateUntil
 	}
 	e.awaited = slices.DeleteFunc(e.awaited, func(key string) bool {
 		_, isLate := slices.BinarySearch(late, key)

@@ -24,6 +24,9 @@ var layouts = []layout{{evidenceLines, 8}, {evidenceLines, 6}, {evidenceLines, 4
 // the earlier ones leave. It leaves room for the [longerRun] that it returns.
 func (p printer) write() longerRun {
 	sets := p.survey.Alike(p.survey.Problems)
+	if p.survey.Count() == 0 {
+		p.suspects = p.survey.Alike(p.survey.Suspects)
+	}
 	for _, p.layout = range layouts {
 		if p.height(sets) <= screenLines {
 			break
@@ -39,7 +42,7 @@ func (p printer) write() longerRun {
 // fittingSecondRows is how many groups of suspects can have a second row at no other row's cost.
 func (p printer) fittingSecondRows() int {
 	const mostSecondRows = 2
-	if p.survey.Count() > 0 || len(p.survey.Suspects) == 0 {
+	if len(p.suspects) == 0 {
 		return 0
 	}
 	for p.secondRows = mostSecondRows; p.secondRows > 0; p.secondRows-- {

@@ -52,7 +52,7 @@ func TestOnlyAnUnfinishedScanWithoutAProblemGoesOn(t *testing.T) {
 		if c.change != nil {
 			c.change(s)
 		}
-		if l.begin(s) != c.want {
+		if l.isNeeded(s) != c.want {
 			t.Errorf("%s: want %v", name, c.want)
 		}
 	}

@@ -72,11 +72,12 @@ func observeAndAnswer(
 			memory.NoteLocks(len(latest.Polling.Last.Locks))
 			o.take(latest)
 			isDue := o.duration == 0 && latest.At.Sub(latest.Began)+endingSurveys*cost >= limit
-			if !isDue && time.Since(surveyed) < surveyShare*cost {
+			mayEnd := isDue || extra.reachesExpectedEnd(latest.Polling.Last.At)
+			if !mayEnd && time.Since(surveyed) < surveyShare*cost {
 				return false, nil
 			}
 			surveyed = time.Now()
-			s := o.survey().ByName(lastOverlap(in, latest.Polling.Last.Target.DB))
+			s := o.interimSurvey().ByName(lastOverlap(in, latest.Polling.Last.Target.DB))
 			cost = time.Since(surveyed)
 			if o.candidates.findMeanwhile(ctx, f, in, s) {
 				abandon()
@@ -93,10 +94,12 @@ func observeAndAnswer(
 				isAtLastLimit := isDue && extra.hasBegun
 				isOver := isAtLastLimit || extra.isOver(s)
 				scanLimit := o.databases.scanLimit(s)
-				if isOver && scanLimit > 0 && o.search.begin(s) {
+				if isOver && scanLimit > 0 && o.search.isNeeded(s) {
+					first := o.survey()
+					o.search.begin(first)
 					limit = scanLimit
 					status.Clear()
-					return false, writeFirstAnswer(ctx, f, in, o, s)
+					return false, writeFirstAnswer(ctx, f, in, o, first)
 				}
 				if isOver {
 					o.search.hasEnded = true // another report may arrive while the observation ends
