@@ -42,6 +42,8 @@ type Writer struct {
 	// singledOut is the only lock with a problem among those of the user's glob, or nil. It gets the steps of a named
 	// lock.
 	singledOut *inspect.Lock
+	// sortedLocks is that of the survey, or nil for a writer without one.
+	sortedLocks func() []*inspect.Lock
 }
 
 // Writer returns the writer of a survey's answers.
@@ -55,7 +57,8 @@ func (s *Survey) Writer(style words.Voice, access cmdline.Access) Writer {
 		Run:      s.Run,
 		asked:    s.Asked,
 
-		singledOut: s.singledOut(),
+		singledOut:  s.singledOut(),
+		sortedLocks: s.sortedLocks,
 	}
 }
 

@@ -146,9 +146,7 @@ func (c explainedLock) matchesOtherLimits(glob string) bool {
 	age := c.overdueAge()
 	own := c.Lock.Stated
 	matchesLock := func(is func(*inspect.Statement) bool) bool {
-		return slices.ContainsFunc(c.Snapshot.Locks, func(l *inspect.Lock) bool {
-			return l.Companion == nil && is(l.Stated) && dialect.GlobMatches(glob, l.ID.Key)
-		})
+		return c.globMatchesLock(glob, func(l *inspect.Lock) bool { return is(l.Stated) })
 	}
 	if own != nil {
 		group := inspect.Statement{Glob: glob}

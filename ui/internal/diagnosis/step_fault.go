@@ -105,7 +105,7 @@ func (c explainedLock) endLeak() []Step {
 	if c.matchesOtherLimits(glob) {
 		return c.endLeakWithOtherLimits(glob)
 	}
-	if c.Lock.Stated == nil && matchesOtherGroups(c.Snapshot, glob, group) { // holds may last longer there
+	if c.Lock.Stated == nil && c.matchesOtherGroups(glob, group) { // holds may last longer there
 		conditions = append(conditions, "--if-overdue")
 	}
 
@@ -161,12 +161,10 @@ func (c explainedLock) endLeakOfPossibleData(glob string) []Step {
 }
 
 // matchesOtherGroups reports whether the glob of a group covers others too, as lock:job:* does lock:job:export:7.
-func matchesOtherGroups(s *inspect.Snapshot, glob, group string) bool {
-	isOtherLock := func(l *inspect.Lock) bool {
-		return l.Companion == nil && dialect.GlobMatches(glob, l.ID.Key) && groupOf(s, l) != group
-	}
+func (w Writer) matchesOtherGroups(glob, group string) bool {
+	isOtherLock := func(l *inspect.Lock) bool { return groupOf(w.Snapshot, l) != group }
 	isOtherGroup := func(g *inspect.Group) bool { return g.Pattern != group && dialect.GlobMatches(glob, g.Pattern) }
-	return slices.ContainsFunc(s.Locks, isOtherLock) || slices.ContainsFunc(s.Groups, isOtherGroup)
+	return w.globMatchesLock(glob, isOtherLock) || slices.ContainsFunc(w.Snapshot.Groups, isOtherGroup)
 }
 
 // endPartial is the step for a token without a quorum, which stays until it expires or is released.
