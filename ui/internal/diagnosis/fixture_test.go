@@ -31,6 +31,10 @@ func untraced(r *Run) { r.Traced, r.NoTrace = 0, "the server does not support MO
 
 func (s *Survey) writer() Writer { return s.Writer(words.Voice{}, cmdline.Access{}) }
 
+func (s *Survey) suspectList(few, spare int) List {
+	return s.SuspectList(s.writer(), s.Alike(s.Suspects), few, spare)
+}
+
 // flat has the advice of the steps, each followed by its commands.
 func flat(steps ...Step) string {
 	var all []string
@@ -56,7 +60,7 @@ func wantIn(t *testing.T, got string, phrases ...string) {
 
 var (
 	blocking         = inspect.Status{Name: inspect.StatusBlocking}
-	unsure           = inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}
+	mayBlock         = inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}
 	split            = inspect.Status{Name: inspect.StatusSplit}
 	wanted           = inspect.Demand{Waiters: 3, Refused: 31, Hosts: 3, Sight: inspect.SightAll}
 	triedOnce        = inspect.Demand{Refused: 1, Hosts: 1, Sight: inspect.SightAll}

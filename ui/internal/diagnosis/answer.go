@@ -1,0 +1,191 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// Writer words the answers about the locks of a snapshot.
+type Writer struct {
+	Voice    words.Voice
+	Snapshot *inspect.Snapshot
+	// Named says that the user has chosen the lock. Only then is a release offered for a holder that may be alive.
+	Named bool
+	// Several says that the answer stands for several locks of a group, so that it offers the release of none.
+	Several bool
+	// Subject stands for the key in the sentence, on a screen that shows the key beside it. It may be "".
+	Subject text.Safe
+	// OmitsHolder keeps the holder's name out of the steps, for a screen that has no room for it there.
+	OmitsHolder bool
+	// ShowsStatus says that the screen has the lock's status beside the sentence.
+	ShowsStatus bool
+	// MayStartTrace says that the lock has no recent trace, and that the user can start one.
+	MayStartTrace bool
+	// SparesStated says that the release of a leak leaves out the locks that are stated to last longer, as the key X of
+	// the live view does.
+	SparesStated bool
+	// StandsAlone says that the answer is read without the paragraphs about nodes that open the text of dlock why, as
+	// in JSON.
+	StandsAlone bool
+	// Access is what a command needs to reach the same servers. It and Run may be zero.
+	Access cmdline.Access
+	Run    Run
+
+	asked *Case // the lock that the user has named, or nil
+	// singledOut is the only lock with a problem among those of the user's glob, or nil. It gets the steps of a named
+	// lock.
+	singledOut *inspect.Lock
+	// sortedLocks is that of the survey, or nil for a writer without one.
+	sortedLocks func() []*inspect.Lock
+}
+
+// Writer returns the writer of a survey's answers.
+func (s *Survey) Writer(style words.Voice, access cmdline.Access) Writer {
+	return Writer{
+		Voice:    style,
+		Snapshot: &s.Snapshot,
+		Named:    s.Asked != nil && !s.IsAmbiguous(),
+		Several:  s.IsAmbiguous(),
+		Access:   access,
+		Run:      s.Run,
+		asked:    s.Asked,
+
+		singledOut:  s.singledOut(),
+		sortedLocks: s.sortedLocks,
+	}
+}
+
+func (s *Survey) singledOut() *inspect.Lock {
+	if len(s.Globs) == 0 || len(s.Problems) != 1 {
+		return nil
+	}
+	return s.Problems[0].Lock
+}
+
+func (w Writer) format() lockdesc.Format {
+	return lockdesc.Format{ASCII: w.Voice.ASCII, Live: w.Voice.Live}
+}
+
+// plainWriter returns a writer without a style or connection options, for text that has no keys or commands.
+func (s *Survey) plainWriter() Writer { return s.Writer(words.Voice{}, cmdline.Access{}) }
+
+// Answer is the verdict on one lock.
+type Answer struct {
+	// Sentence is the verdict. It may go on to say which clients are affected, and that a failover may be the cause.
+	Sentence text.Safe
+	// Evidence has the most important fact first.
+	Evidence []Fact
+	// Steps has the next step first. It is empty if there is nothing to do.
+	Steps []Step
+	// Stored describes the content of a key in an unknown format, line by line.
+	Stored []text.Safe
+}
+
+func (a Answer) hasRelease() bool {
+	return slices.ContainsFunc(a.Steps, func(s Step) bool { return s.Kind == StepRelease })
+}
+
+// Topic is what a fact is about. Its value is the fact's label.
+type Topic string
+
+// The topics.
+const (
+	AboutEarlier  Topic = "earlier"
+	AboutCause    Topic = "cause"
+	AboutHeld     Topic = "held"
+	AboutUsually  Topic = "usually"
+	AboutStated   Topic = "stated"
+	AboutUsed     Topic = "used"
+	AboutWaiting  Topic = "waiting"
+	AboutFrom     Topic = "from"
+	AboutHolder   Topic = "holder"
+	AboutSession  Topic = "session"
+	AboutRunning  Topic = "running"
+	AboutAttempt  Topic = "attempt"
+	AboutOldest   Topic = "oldest"
+	AboutLeaked   Topic = "leaked"
+	AboutExpires  Topic = "expires"
+	AboutVotes    Topic = "votes"
+	AboutTraced   Topic = "traced"
+	AboutErrors   Topic = "errors"
+	AboutFailover Topic = "failover"
+	AboutStored   Topic = "stored"
+)
+
+// Fact is one labelled line of an [Answer]'s evidence. A [Writer] words it, and commands and views only select and
+// lay it out. They select by Topic, and never parse Text. The live view converts it to a [words.Fact].
+type Fact struct {
+	Topic Topic
+	Text  text.Safe
+}
+
+// Explain words the assessment of a lock.
+func (w Writer) Explain(c Case) Answer {
+	s := explainedLock{Writer: w, Case: c, key: keyWithName(w.Voice, c.Lock), now: w.Snapshot.At}
+	answer := s.withOwnStall(s.withSkippedNodes(s.withStrayCopy(s.atLastReply())))
+
+	// An outdated verdict must neither reassure nor lead to a release.
+	if w.Named && w.Run.Stalled && c.Class() != Problem {
+		answer.Evidence = slices.Insert(answer.Evidence, 0, Fact{AboutEarlier, answer.Sentence})
+		answer.Sentence = "dlock cannot tell the state of " + s.key + ": " + serverStopped + "."
+		answer.Steps = nil
+	}
+	answer.Sentence = w.withDatabase(answer.Sentence)
+	return answer
+}
+
+func (c explainedLock) atLastReply() Answer {
+	switch {
+	case c.Run.Stored != nil && c.Run.Stored.key == c.Lock.ID.Key:
+		return c.withStored(c.answer())
+	case c.isUntracedCount(c.Case):
+		return c.withCopies(c.untracedCount())
+	case c.IsOnlyRewritten(c.Case):
+		return c.withCopies(c.rewritten())
+	case c.isUnrecognised():
+		return c.unrecognised()
+	case c.missing && words.KeyOutlivesLock(c.Lock):
+		return Answer{Sentence: c.key + " is free: " + words.NoHolderLeft + "."}
+	case c.isReserved():
+		return c.reserved()
+	case c.missing:
+		return c.withoutKey()
+	}
+	return c.answer()
+}
+
+func (c explainedLock) answer() Answer {
+	about := c
+	about.key = cmp.Or(c.Subject, c.key)
+	facts := append(c.withStated(c.evidence()), c.earlierFailover())
+	return c.withCopies(Answer{
+		Sentence: words.Join(" ", about.sentence(), c.quarantineNote(), c.failoverNote()),
+		Evidence: c.withServerErrors(slices.DeleteFunc(facts, func(f Fact) bool { return f.Text == "" })),
+		Steps:    c.steps(),
+	})
+}
+
+// explainedLock is the lock that a writer explains. key is how the answer names it, and now is the time of the
+// snapshot.
+type explainedLock struct {
+	Writer
+	Case
+	key text.Safe
+	now time.Time
+}
+
+func (c explainedLock) minute(at time.Time) text.Safe { return text.TimeOfDay(at, c.now, "15:04") }
+
+func onlyIf(condition bool, s text.Safe) text.Safe {
+	if condition {
+		return s
+	}
+	return ""
+}

@@ -1,0 +1,122 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// A guess is a key that stays, and that looks like a lock only by its name or by a random value. Most such keys are
+// data, so a guess is no suspect and gets no command. An answer still names it, since a dead lock can look the same.
+
+// guesses has the guesses of a survey of all locks.
+type guesses struct {
+	guessed []*Case
+	// MoreGuesses says that some keys with a lock word were not checked.
+	MoreGuesses bool
+	// UnreadGuesses has the keys with a lock word whose read has failed.
+	UnreadGuesses []string
+}
+
+// isGuess reports whether a key is a guess. The caller has ruled out that it is a problem, or that clients want it.
+func (s *Survey) isGuess(c Case) bool {
+	switch {
+	case s.Asked != nil, s.beganMeanwhile(c):
+		return false
+	case c.Lock.Isolated() && c.isQuiet():
+		// By default, redis-py's lock has no TTL and its clients check it with GET, so neither is a sign of data there.
+		isUsualOfLibrary := c.Lock.Confidence == dialect.Likely && c.Lock.Habits.Endless
+		return !isUsualOfLibrary && (c.Lock.Expiry.Never || s.isOnlyRead(c))
+	}
+	return c.hasOnlyLockWord() && (!c.FreesItself || c.isOld(c.at))
+}
+
+// isOnlyRead reports whether clients have accessed the key during a trace that has shown no attempt to acquire it.
+func (s *Survey) isOnlyRead(c Case) bool {
+	return wasAccessedWithin(c.Lock, s.Elapsed()) && s.isTraced() && !c.OutlastsSimilar
+}
+
+// hasOnlyLockWord reports whether a stored key is named like a lock, and neither its content nor its
+// use says what it is.
+func (c Case) hasOnlyLockWord() bool {
+	l := c.Lock
+	isStoredKey := l.State != inspect.Expired && l.Companion == nil
+	if !isStoredKey || l.Sure() || l.Muted {
+		return false
+	}
+	ends := c.Conclusion == inspect.SeemsHealthy || c.Conclusion == inspect.SeemsMeantToExpire
+	return !ends && dialect.MentionsLock(l.ID.Key) && c.findingWithID(evidence.FindingDeclaredData) == nil
+}
+
+// AddUnlisted adds a key that polling does not list to the guesses, if it has a lock word and has stayed. scanned is
+// when the scan first saw its name.
+func (s *Survey) AddUnlisted(c Case, scanned time.Time) {
+	stays := !c.FreesItself || c.at.Sub(scanned) >= inspect.LongWait
+	if c.hasOnlyLockWord() && stays {
+		s.guessed = append(s.guessed, new(c))
+	}
+}
+
+// Guesses returns the keys that may be data or locks, the likeliest lock first.
+func (s *Survey) Guesses() []*Case {
+	slices.SortFunc(s.guessed, func(a, b *Case) int {
+		// A recently used key is the likelier lock, since an incident is recent and most permanent data is old.
+		youngerFirst := cmp.Compare(a.Lock.Idle.Value/time.Minute, b.Lock.Idle.Value/time.Minute)
+		return cmp.Or(a.guessRank()-b.guessRank(), youngerFirst, cmp.Compare(a.Lock.ID.Key, b.Lock.ID.Key))
+	})
+	return s.guessed
+}
+
+// guessRank is lowest for the likeliest lock: first a key with a lock word, then one with only a random value, and last
+// one that is named like data.
+func (c Case) guessRank() int {
+	switch {
+	case c.Lock.Has(inspect.Data):
+		return 2
+	case !dialect.MentionsLock(c.Lock.ID.Key):
+		return 1
+	}
+	return 0
+}
+
+// GuessLine names the first key of a few groups of guesses, or is "".
+func (s *Survey) GuessLine(v words.Voice) text.Safe {
+	const mostNamed = 4
+	if len(s.guessed) == 0 {
+		return ""
+	}
+	sets := s.Alike(s.Guesses())
+	unnamed := len(s.guessed)
+	var names text.Safe
+	for _, set := range sets[:min(len(sets), mostNamed)] {
+		names = words.Join(", ", names, v.Key(set[0].Lock.ID.Key))
+		if len(set) > 1 {
+			names += " +" + text.Count(len(set)-1)
+		}
+		unnamed -= len(set)
+	}
+	if unnamed > 0 {
+		names += " and " + text.Count(unnamed) + " more (see -o json)"
+	}
+	return "Possible " + words.Verb(len(s.guessed), "lock", "locks") + ": " + names + "."
+}
+
+// unreadGuesses is the gap about the keys with a lock word that were not read. The answer stays complete, since a
+// healthy server can have any number of them.
+func (s *Survey) unreadGuesses(w Writer) Gap {
+	const mostNamed = 3
+	switch {
+	case len(s.UnreadGuesses) > 0:
+		names := text.Some(s.UnreadGuesses, mostNamed, w.Voice.Key)
+		return Gap{What: "keys that are named like locks and could not be read (" + names + ")"}
+	case s.MoreGuesses:
+		return Gap{What: "some of the many keys that are named like locks (give their glob)"}
+	}
+	return Gap{}
+}

@@ -1,0 +1,283 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/stores"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// Gap is something that could change the answer, and was not seen.
+type Gap struct {
+	// What follows the words "Not seen:" in the answer.
+	What text.Safe
+	// Cause says why dlock cannot tell whether work is stuck, as a clause for the headline. It is set only if the gap
+	// makes the answer incomplete.
+	Cause text.Safe
+	// Step tells the user how to see what is missing. It may be zero.
+	Step Step
+}
+
+func (g Gap) isDecisive() bool { return g.Cause != "" }
+
+func (g Gap) hasCommand() bool { return len(g.Step.Commands) > 0 }
+
+// IsComplete reports whether dlock has seen enough to say that there is no problem. If not, dlock why exits with 8.
+func (s *Survey) IsComplete() bool {
+	return !slices.ContainsFunc(s.Gaps(s.plainWriter()), Gap.isDecisive)
+}
+
+// Gaps lists what was not seen. The gaps that make the answer incomplete come first.
+func (s *Survey) Gaps(w Writer) []Gap {
+	before := []Gap{s.interruption(), s.outage(w), s.exporter()}
+	after := append([]Gap{
+		s.deniedKeys(), s.unscannedKeys(w), s.lateHolds(w), s.retriedDatabases(w), s.otherDatabases(w),
+		s.untracedNodes(), s.unseenNodes(w), s.unreadGuesses(w), s.unlistedLocks(), s.pollers(), s.evictions(),
+		s.limits(),
+	}, s.rowGaps(w)...)
+	waiters := s.withForcedTrace(w, s.waiters(), slices.Concat(before, after))
+
+	if s.Pair != nil && s.Pair.IsOptional {
+		waiters.Cause = ""
+		for i := range after {
+			after[i].Cause = ""
+		}
+	}
+
+	var decisive, others []Gap
+	// If the answer about the typed key is complete, it stays so. A script's check of a free key must not fail because
+	// another lock contains its name.
+	staysComplete := s.Literal != nil && s.Literal.IsComplete()
+	for _, g := range slices.Concat(before, []Gap{waiters}, after) {
+		if staysComplete {
+			g.Cause = ""
+		}
+		if g.isDecisive() {
+			decisive = append(decisive, g)
+		} else if g.What != "" {
+			others = append(others, g)
+		}
+	}
+	return slices.Concat(decisive, s.doubtfulQuorum(), others)
+}
+
+// canFindMoreLocks reports whether the stuck lock may be in a gap, and that gap has a command. Unreadable nodes of a
+// Redlock do not count while a quorum is read, since each held lock is on one of those too.
+func (s *Survey) canFindMoreLocks(w Writer) bool {
+	relevant := *s
+	readsQuorum := s.Target.Quorum > 1 && s.Target.Up() >= s.Target.Needed()
+	relevant.NodeTrouble = s.NodeTrouble && !readsQuorum
+	return slices.ContainsFunc(relevant.Gaps(w), func(g Gap) bool { return g.isDecisive() && g.hasCommand() })
+}
+
+func (s *Survey) interruption() Gap {
+	if !s.Interrupted {
+		return Gap{}
+	}
+	polled := text.Brief(s.Elapsed()) + " of polling"
+	if s.HasOnePoll() {
+		polled = "its first poll"
+	}
+	return Gap{
+		What:  "problems that take longer to detect, since dlock was interrupted after " + polled,
+		Cause: "it was interrupted",
+	}
+}
+
+func (s *Survey) exporter() Gap {
+	if !s.LacksExporter {
+		return Gap{}
+	}
+	return Gap{What: "the ages and statements that the exporter has", Cause: "the exporter's evidence is missing"}
+}
+
+const serverStopped = "the server stopped replying"
+
+func (s *Survey) outage(w Writer) Gap {
+	doctor := Step{Lead: "To check the servers:", Commands: w.command("doctor", nil)}
+	switch {
+	case s.Stalled:
+		polled := text.Brief(s.Elapsed())
+		if s.HasOnePoll() {
+			polled = "poll"
+		}
+		return Gap{"anything after the first " + polled + ", when " + serverStopped, serverStopped, doctor}
+	case s.NodeTrouble:
+		return Gap{s.unreadNodes(), "a node could not be read", doctor}
+	case s.Unpolled >= time.Second:
+		return Gap{What: "what happened during " + text.Brief(s.Unpolled) + " without replies"}
+	}
+	return Gap{}
+}
+
+// unreadNodes names the nodes whose locks may be missing, and the reason.
+func (s *Survey) unreadNodes() text.Safe {
+	var down, others []string
+	for _, n := range s.Target.Nodes {
+		switch {
+		case n.State == inspect.NodeDown:
+			down = append(down, n.Addr)
+		case !n.Up() || n.Partial != "":
+			others = append(others, n.Addr)
+		}
+	}
+	var unreachable text.Safe
+	if len(down) > 0 {
+		unreachable = "the locks on " + words.Listed(down) + ", which " + words.Verb(len(down), "is", "are") +
+			" unreachable"
+	}
+	unread := onlyIf(len(others) > 0, "the locks on "+words.Listed(others)+" that dlock could not read")
+	return cmp.Or(words.Join("; ", unreachable, unread), "the locks on a node that dlock could not read")
+}
+
+func (s *Survey) waiters() Gap {
+	reason := onlyIf(s.NoTrace != "", " ("+s.NoTrace+")")
+	const needTrace = "addresses, slow waiters, convoys, deadlocks and locks that look like data, which need MONITOR"
+	switch n := s.unseenWaiters; {
+	case n > 0 && s.Target.OnRedis():
+		return Gap{
+			What: "the waiters of " + words.Plural(n, "lock", "locks") + " without a usable idle time; " +
+				needTrace + reason,
+			Cause: "it has no way to see waiting clients here",
+		}
+	case n > 0:
+		return Gap{
+			What:  "the waiters of " + words.Plural(n, "lock", "locks"),
+			Cause: "it has no way to see waiting clients here",
+		}
+	case !s.Target.OnRedis():
+		return Gap{}
+	case s.Traced == 0 && s.isSearch():
+		gap := Gap{
+			What: needTrace + reason,
+			Step: Step{Advice: givePrefix},
+		}
+		gap.Cause = onlyIf(s.Checked == 0, "no lock was found by its name, and only a trace finds the others")
+		return gap
+	case s.Traced == 0:
+		return Gap{What: needTrace + reason}
+	case s.plainWriter().isLittleTraced():
+		return Gap{
+			What: "the attempts of clients outside the " + text.Brief(s.Traced) + " that were traced" + reason,
+			Step: s.seeMoreClients(),
+		}
+	}
+	return Gap{}
+}
+
+// isSearch reports whether the user has given neither a key nor a glob, and the run was not cut short.
+func (s *Survey) isSearch() bool {
+	wasCutShort := s.Stalled || s.Interrupted
+	return s.Asked == nil && len(s.Globs) == 0 && !wasCutShort
+}
+
+func (s *Survey) deniedKeys() Gap {
+	what := words.Denied(s.Scan)
+	var earlier Gap
+	if s.Denied >= time.Second {
+		earlier.What = "what happened to some locks during " + text.Brief(s.Denied) + " after the ACL denied their keys"
+	}
+	isDenial := func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingForbiddenKeys }
+
+	switch {
+	case s.Asked != nil && s.Asked.isUnrecognised():
+		return Gap{What: "whether it is held, and who waits for it", Cause: "it matches no known lock recipe"}
+	case s.Asked != nil && s.Asked.isUnreported():
+		return Gap{What: "its holder", Cause: "the server does not report this lock"}
+	case s.Asked != nil && s.Asked.isDenied():
+		return Gap{What: "its holder and its TTL", Cause: "the ACL denies the key"}
+	case s.Literal != nil && s.Literal.Asked.isDeniedByACL():
+		return Gap{What: "whether the denied key is a lock too", Cause: "the ACL denies the key"}
+	case s.Asked != nil:
+		return earlier
+	case s.hasDenied, slices.ContainsFunc(s.Findings, isDenial):
+		what = "the keys that the ACL denies to this user"
+	case what == "":
+		return earlier
+	}
+	repeat := Step{Advice: "Repeat this as a user that may read the denied keys."}
+	return Gap{what, "this user may not read all locks", repeat}
+}
+
+// unscannedKeys is the gap about the keys that the scan has not reached. A named lock has none, since it is read
+// directly.
+func (s *Survey) unscannedKeys(w Writer) Gap {
+	scan := s.Scan
+	scan.Denied = 0 // deniedKeys reports those
+	scan.Misses = 0 // a lock that ends before a scan reaches it is not stuck
+	switch {
+	case s.Asked != nil:
+		return Gap{}
+	case scan.Cut:
+		narrow := Step{Advice: "Repeat this with a narrower glob."}
+		return Gap{"the locks after the first " + text.Count(scan.Keys), "there are more locks than it reads", narrow}
+	case s.isScanned():
+		return Gap{What: words.NotPolled(scan)}
+	}
+	gap := Gap{What: words.NotPolled(scan), Cause: "the scan did not finish"}
+	if s.Target.OnRedis() && s.LockNamesPercent() == 100 {
+		gap.Cause = "the scan of all keys did not finish, only that of lock names"
+	}
+	if !s.Interrupted {
+		gap.Step = s.finishScan(w)
+	}
+	return gap
+}
+
+// unlistedLocks is the gap about the locks that an SQL server does not list. The answer stays complete, since the
+// server does list each lock that a client waits for.
+func (s *Survey) unlistedLocks() Gap {
+	i := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingUnlistedLocks })
+	if i < 0 || s.Asked != nil {
+		return Gap{}
+	}
+	gap := Gap{What: "the holders of tables, and named locks that no client is waiting for"}
+	isHeldTable := func(l *inspect.Lock) bool { return l.Kind == dialect.Table && l.State == inspect.Held }
+	if slices.ContainsFunc(s.Locks, isHeldTable) {
+		gap.Step.Advice = words.Prose(s.Findings[i].Advice)
+	}
+	return gap
+}
+
+// pollers is the gap about the PostgreSQL sessions that this user cannot see. The answer stays complete: blocked
+// clients are still seen, and one that polls would only make a lock a suspect.
+func (s *Survey) pollers() Gap {
+	hidden := hiddenSessions(&s.Snapshot)
+	if hidden == nil {
+		return Gap{}
+	}
+	return Gap{
+		What: "idle holders, clients that poll and the full age of transactions, " +
+			"since this user cannot see other users' sessions",
+		Step: Step{Advice: words.Prose(hidden.Advice)},
+	}
+}
+
+// hiddenSessions is the finding that PostgreSQL hides the state and query of other users' sessions, or nil.
+func hiddenSessions(s *inspect.Snapshot) *inspect.NodeFinding {
+	i := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingHidden })
+	if i < 0 || s.Target.Store != dialect.Postgres {
+		return nil
+	}
+	return &s.Findings[i]
+}
+
+// limits is the gap about the kinds of locks that a normal run cannot find in this store.
+func (s *Survey) limits() Gap {
+	if !s.Target.OnRedis() {
+		mayBeUnread := s.Rows.Result == nil && (s.Asked == nil || s.IsMissing())
+		return Gap{What: onlyIf(mayBeUnread, stores.Of(s.Target.Store).Unread)}
+	}
+	isQuiet := s.Asked == nil && s.Count() == 0 && s.Traced > 0 && !s.plainWriter().isLittleTraced()
+	var narrower text.Safe = "glob"
+	if len(s.Globs) > 0 {
+		narrower = "key"
+	}
+	return Gap{What: onlyIf(isQuiet, "a rarely tried lock that looks like data (give its "+narrower+", or --for)")}
+}

@@ -1,0 +1,112 @@
+package diagnosis
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// This file compares a resource's name with keys.
+
+// HasName reports whether a key contains a name as whole segments.
+func HasName(key, name string) bool { return hasNameFrom(key, name, 0) }
+
+// HasPrefixedName is [HasName], but ignores a match at the very start of the key.
+func HasPrefixedName(key, name string) bool { return hasNameFrom(key, name, 1) }
+
+func hasNameFrom(key, name string, first int) bool {
+	if len(name) > len(key) || !strings.ContainsFunc(name, isInWord) {
+		return false
+	}
+	for start := first; start < len(key); start++ {
+		if strings.HasPrefix(key[start:], name) && isBoundary(key, start) && isBoundary(key, start+len(name)) {
+			return true
+		}
+	}
+	return false
+}
+
+// HasJoinedName reports whether a key is "lock" or "locks" and then a name with no separator, as dogpile.cache's
+// _lockNAME is. The reverse order does not count, since deadlock is not the lock of dead.
+func HasJoinedName(key, name string) bool {
+	prefix, endsInName := strings.CutSuffix(key, name)
+	if !endsInName || !isOnlyLock(prefix) || isBoundary(key, len(prefix)) {
+		return false
+	}
+	return !continuesWord(prefix, name)
+}
+
+// continuesWord reports whether the first letters of a name only complete a form of the word lock. The key locks:7 is
+// the lock of 7 and not of s:7, and lockout:7 is not that of out:7.
+func continuesWord(prefix, name string) bool {
+	isOther := func(r rune) bool { return !unicode.IsLetter(r) }
+	rest := strings.TrimLeftFunc(name, unicode.IsLetter)
+	ending := strings.TrimSuffix(name, rest)
+	word := strings.ToLower(strings.TrimLeftFunc(prefix, isOther) + ending)
+	forms := []string{"locks", "locked", "locker", "lockers", "locking", "lockout", "lockouts"}
+	return ending != "" && slices.Contains(forms, word)
+}
+
+func isInWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+
+// isBoundary reports whether a segment of the key begins or ends at an index.
+func isBoundary(key string, i int) bool {
+	before, _ := utf8.DecodeLastRuneInString(key[:i])
+	after, _ := utf8.DecodeRuneInString(key[i:])
+	splitsWord := isInWord(before) && isInWord(after)
+	return !splitsWord && !joinsDigits(key, i) && !joinsDigits(key, i-1)
+}
+
+// joinsDigits reports whether the byte at an index is punctuation between two digits, as within a date or an IP
+// address.
+func joinsDigits(key string, i int) bool {
+	if i < 1 || i+1 >= len(key) || !strings.ContainsRune("-._", rune(key[i])) {
+		return false
+	}
+	return unicode.IsDigit(rune(key[i-1])) && unicode.IsDigit(rune(key[i+1]))
+}
+
+// isOwnLock reports whether a key adds only "lock" or "locks" to a name. With any other word it may belong to another
+// resource: lock:crm:import need not be the lock of import.
+func isOwnLock(key, name string) bool {
+	for start := range len(key) {
+		after, hasName := strings.CutPrefix(key[start:], name)
+		if hasName && isOnlyLock(key[:start]+" "+after) {
+			return true
+		}
+	}
+	return addsLockWithin(key, name)
+}
+
+// addsLockWithin reports whether a key is a name with "lock" or "locks" between two of its segments, as order:lock:4 is
+// for order:4.
+func addsLockWithin(key, name string) bool {
+	added := len(key) - len(name)
+	if added <= 0 {
+		return false
+	}
+	for at := 1; at < len(name) && key[at-1] == name[at-1]; at++ {
+		isBetweenSegments := isBoundary(name, at) && isBoundary(key, at) && isBoundary(key, at+added)
+		if isBetweenSegments && key[at+added:] == name[at:] && isOnlyLock(key[at:at+added]) {
+			return true
+		}
+	}
+	return false
+}
+
+func isOnlyLock(added string) bool {
+	word := strings.TrimFunc(added, func(r rune) bool { return !isInWord(r) })
+	return strings.EqualFold(word, "lock") || strings.EqualFold(word, "locks")
+}
+
+// usualLockKeys has the most common of the keys that [isOwnLock] accepts.
+func usualLockKeys(name string) []string {
+	keys := []string{"lock:" + name, "locks:" + name, "lock:{" + name + "}", name + ":lock", name + ".lock", name + "_lock"}
+	for _, key := range []string{"lock" + name, "_lock" + name} {
+		if HasJoinedName(key, name) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}

@@ -1,0 +1,116 @@
+package diagnosis
+
+import (
+	"time"
+
+	"dlock/inspect"
+)
+
+// Suspicion says why a lock without a problem may still be the one that keeps work from running.
+type Suspicion uint8
+
+// The suspicions. Quiet and the later ones are common on a healthy system. [compareSuspects] decides the order of a
+// list.
+const (
+	// Unusual means that something is wrong with the lock. For example, its hold is far older than others of its group,
+	// its renewals have stopped, or it has expired while clients kept trying.
+	Unusual Suspicion = iota
+	// Wanted means that clients queue for the lock, or want it while it is not renewed or outlasts similar holds.
+	Wanted
+	// Quiet means that one hold keeps the lock without a renewal, and no client was seen to want it.
+	Quiet
+	// Renewing means that the holder renews the lock, with no sign that it should have finished.
+	Renewing
+	// Young replaces Wanted or Quiet if it is too early to tell: the hold is younger than youngFor in a group without
+	// history, or expires soon unless it is renewed. A lock with a queue of waiters stays Wanted.
+	Young
+	NoSuspicion
+)
+
+// youngFor is for how long a hold is taken for a running job, unless its group shows otherwise.
+const youngFor = time.Minute
+
+// Kind is the value of "kind" in docs/why.schema.json.
+func (c Case) Kind() string {
+	if c.isQuiet() {
+		return "quiet"
+	}
+	return [...]string{
+		Unusual:     "unusual",
+		Wanted:      "wanted",
+		Renewing:    "renewing",
+		Young:       "wanted",
+		NoSuspicion: "",
+	}[c.Suspicion]
+}
+
+// isQuiet reports whether a lock is listed only because it stays held.
+func (c Case) isQuiet() bool { return c.Suspicion == Quiet || c.Suspicion == Young && !c.Suspect() }
+
+func (c Case) suspicionAt(now time.Time) Suspicion {
+	hasHistoryOrQueue := c.Usual.Known || c.Demand.Queued
+	stated, isStated := c.statedSuspicion()
+	switch {
+	case c.Class() == Problem:
+		return NoSuspicion
+	case c.mayOverlap():
+		return Unusual
+	case c.Standing == inspect.Lapsed && !c.Lock.Muted:
+		return Unusual
+	case isStated:
+		return stated
+	case c.isOnlyLongRunning() && !c.Lock.Muted:
+		return Quiet
+	case c.wouldStayIfAbandoned() && c.isOld(now):
+		if c.seemsYoung(now) {
+			return Young
+		}
+		return Quiet
+	case !c.Suspect():
+		return NoSuspicion
+	case c.Conclusion == inspect.SeemsLeader:
+		return Renewing
+	case c.Usual.Exceeded, c.Holder.Renewal == inspect.RenewalStopped, c.LacksTTL, c.hadUnreleasedHold():
+		return Unusual
+	case c.OutlastsSimilar, c.SoleWinner != "":
+		return Wanted
+	case c.Holder.Renews() && !c.Demand.Queued && !c.Age.Under(inspect.LongWait, now):
+		return Renewing
+	case c.Age.Under(youngFor, now) && !hasHistoryOrQueue && !c.changesHands():
+		return Young
+	case c.expiresOrRenewsSoon() && !c.Demand.Queued && !c.changesHands():
+		return Young
+	}
+	return Wanted
+}
+
+// seemsYoung reports whether the hold is younger than youngFor, by its age or by a timestamp in its value. The age
+// ignores that timestamp if the holder's clock is even slightly ahead.
+func (c Case) seemsYoung(now time.Time) bool {
+	holder, _ := c.Lock.Holder()
+	isJustAhead := holder.Since.After(c.Lock.HeldSince) && holder.Since.Sub(c.Lock.HeldSince) < inspect.LongWait
+	return c.Age.Under(youngFor, now) || isJustAhead && now.Sub(c.Age.Since()) < youngFor
+}
+
+// wouldStayIfAbandoned reports whether the lock would stay for long if its holder were dead, and nothing shows that the
+// holder is alive.
+func (c Case) wouldStayIfAbandoned() bool {
+	hasWorkingSession := c.Lock.Habits.Session && !c.Holder.Idle
+	if !c.Lock.Sure() && !c.Lock.Isolated() {
+		return false
+	}
+	return c.keyMayStay() && !c.Holder.Alive() && !hasWorkingSession
+}
+
+// excessAt is the hold's age as a multiple of the longest usual hold, or the time since its last renewal as a multiple
+// of their period. It is zero if neither is unusual.
+func (c Case) excessAt(now time.Time) (times float64) {
+	const shortest = time.Second // polling cannot time shorter holds
+	if c.Usual.Exceeded {
+		times = now.Sub(c.Age.Since()).Seconds() / max(shortest, c.Usual.Longest).Seconds()
+	}
+	if c.Holder.Renewal == inspect.RenewalStopped {
+		times = max(times, c.Holder.Quiet.Seconds()/max(shortest, c.Holder.Period).Seconds())
+	}
+	return times
+}

@@ -1,0 +1,98 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// A lock is degraded if it has a quorum, but no vote to spare. Its case is still classified and ranked by its hold, as
+// on healthy nodes. This file adds the missing votes to that answer.
+
+// withHoldStatus replaces the status of a lock that is only degraded with that of its hold.
+func withHoldStatus(a inspect.Assessment) inspect.Assessment {
+	if a.Status.Name == inspect.StatusDegraded {
+		a.Status = a.Hold
+	}
+	return a
+}
+
+// IsOnlyDegraded reports whether the lock's one problem is that its quorum has no vote to spare.
+func (c Case) IsOnlyDegraded() bool {
+	return c.Copies == inspect.CopiesDegraded && c.Class() != Problem
+}
+
+// WorstStatus is the status that all other commands show, which covers the copies too.
+func (c Case) WorstStatus() inspect.Status {
+	copies := c.Lock.CopyVerdict()
+	isDegraded := copies == inspect.CopiesDegraded && !c.Status.Problem()
+	isDoubtedStray := copies == inspect.CopiesStray && c.Status.Name == inspect.StatusPartial
+	if isDegraded || isDoubtedStray {
+		return copies.Status()
+	}
+	return c.Status
+}
+
+// DegradedAdvice is what to do about this number of degraded locks. It mentions leaders, since a lock gets its votes
+// back only with a new hold, and a leader never ends its hold.
+func DegradedAdvice(locks int) text.Safe {
+	return "Do not restart any node that stores " + words.Verb(locks, "it", "them") + ". Let a leader acquire its lock again."
+}
+
+// SharedDegraded returns the degraded locks that get one verdict together, or nil if they are few. It leaves out the
+// strong suspects, which keep their own verdicts.
+func (s *Survey) SharedDegraded() []*Case {
+	const few = 8
+	shared := slices.DeleteFunc(slices.Clone(s.Degraded), func(c *Case) bool { return c.Suspicion < Quiet })
+	if len(shared) <= few || s.Asked != nil {
+		return nil
+	}
+	return shared
+}
+
+// DegradedSentence names the first of some degraded locks, and counts the others.
+func DegradedSentence(cases []*Case, v words.Voice) text.Safe {
+	keys := v.Key(cases[0].Lock.ID.Key)
+	if len(cases) > 1 {
+		keys += " and " + words.Plural(len(cases)-1, "other lock", "other locks")
+	}
+	return keys + words.Verb(len(cases), " is ", " are ") + degradedMeaning() + "."
+}
+
+// leftover is the text of the finding about a token that was left on some nodes, or "".
+func (c Case) leftover() text.Safe {
+	f := c.findingWithID(evidence.FindingLeftover)
+	if f == nil {
+		return ""
+	}
+	return words.Prose(f.Text)
+}
+
+func degradedMeaning() text.Safe {
+	return words.StatusWord(inspect.CopiesDegraded.Status()) + ": " + words.StatusMeaning(inspect.StatusDegraded)
+}
+
+// withCopies adds the missing votes of a degraded lock to the answer about its hold. It adds a step only if the hold is
+// neither a problem nor a suspect, or may be a leader's.
+func (c explainedLock) withCopies(a Answer) Answer {
+	f := c.findingWithID(evidence.FindingDegraded)
+	if c.Copies != inspect.CopiesDegraded {
+		return a
+	}
+	meaning := degradedMeaning()
+	if c.ShowsStatus && c.IsOnlyDegraded() {
+		meaning = words.StatusMeaning(inspect.StatusDegraded)
+	}
+	a.Sentence += " It is " + onlyIf(c.Class() == Problem, "also ") + meaning + "."
+	if f == nil {
+		return a
+	}
+	a.Evidence = append(a.Evidence, Fact{AboutVotes, words.Prose(f.Text)})
+	if c.Class() == Other || c.Conclusion == inspect.SeemsLeader {
+		a.Steps = slices.Insert(a.Steps, 0, Step{Kind: StepFix, Advice: words.Prose(f.Advice)})
+	}
+	return a
+}

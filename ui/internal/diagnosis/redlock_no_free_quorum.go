@@ -1,0 +1,65 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/trace"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// With a node down, one token on a minority of the nodes can leave no quorum free. That token may be a dead holder's,
+// or belong to a client that is still waiting for the unreachable node. Only time tells them apart.
+
+// noFreeQuorum is the sentence about a lock that [Case.lacksFreeQuorum].
+func (c explainedLock) noFreeQuorum() text.Safe {
+	down := c.nodesWith(inspect.AnswerUnreachable)
+	unreachable := words.Listed(down) + words.Verb(len(down), " is", " are") + " unreachable"
+	taken := "it is taken on " + words.Listed(c.nodesWith(inspect.AnswerHeld, inspect.AnswerOther))
+	switch {
+	case c.tokensComeAndGo():
+		return c.key + " is in use, but had no quorum at the last read: " + taken + ", and " + unreachable +
+			". Its client may still be acquiring it."
+	case c.now.Sub(c.takenSince(c.Run.Began)) < inspect.LongWait:
+		return c.key + " has no free quorum now: " + taken + ", and " + unreachable +
+			". Other clients cannot acquire it until it is released or expires."
+	}
+	return c.key + " cannot be acquired by any client while " + unreachable + ": " + taken + ", so no quorum is free."
+}
+
+// takenSince is since when the lock's present tokens are known to be stored. began is the start of the run. In the live
+// view that is zero, and so is the result for tokens that were already there.
+func (c Case) takenSince(began time.Time) time.Time {
+	since := began
+	held := c.Lock.HeldSince
+	if !held.IsZero() && held.Before(since) {
+		since = held
+	}
+	for _, one := range c.Lock.Copies {
+		if one.HasToken && one.AbsentAt.Time().After(since) {
+			since = one.AbsentAt.Time()
+		}
+	}
+	return since
+}
+
+// tokensComeAndGo reports whether a token has recently been released, or replaced on a node.
+func (c explainedLock) tokensComeAndGo() bool {
+	isRecent := func(at time.Time) bool { return c.now.Sub(at) < inspect.LongWait }
+	wasReplaced := func(one inspect.Copy) bool { return one.Change == inspect.HandedOver && isRecent(one.ChangedAt) }
+	traced := c.lastTracedEnd()
+	return traced.Ending == trace.Released && isRecent(traced.End) || slices.ContainsFunc(c.Lock.Copies, wasReplaced)
+}
+
+// restoreNodes is the step for a lock without a free quorum. If its tokens keep changing, it does not advise waiting
+// for their expiry, since their clients release them.
+func (c explainedLock) restoreNodes() Step {
+	step := Step{Kind: StepFix, Advice: c.causeAdvice(), Lead: "To check the servers:", Commands: c.command("doctor", nil)}
+	if c.tokensComeAndGo() {
+		step.Advice = "Restore the unreachable nodes: a client that waits for them keeps other clients out meanwhile."
+		step.Short = "Restore the unreachable nodes"
+	}
+	return step
+}

@@ -1,0 +1,98 @@
+package diagnosis
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/text"
+)
+
+// In a large keyspace or over a slow link, the scan takes longer than a run. This file has the step that finishes the
+// scan. It also keeps a run that is extended for the scan from raising more alarms than a normal one.
+
+// LockNamesPercent is how far the scan has come with the names that match its globs or contain "lock".
+func (s *Survey) LockNamesPercent() int {
+	if s.Scan.Passes > 0 {
+		return 100
+	}
+	return min(s.Scan.MatchPercent, s.Scan.LockNamesPercent)
+}
+
+// AwaitsLockNames reports whether the scan of lock names is unfinished, and can go on.
+func (s *Survey) AwaitsLockNames() bool {
+	if s.Asked != nil || s.Stalled || s.Scan.Cut {
+		return false
+	}
+	return s.Target.OnRedis() && s.LockNamesPercent() < 100 && !s.cannotScan()
+}
+
+func (s *Survey) cannotScan() bool {
+	return s.Scan.Percent == 0 && (s.NodeTrouble || !s.Target.OnRedis())
+}
+
+// finishScan is the step that completes the scan. It suggests a longer run if that would end soon enough, and otherwise
+// dlock ls, which runs until its scan is done.
+func (s *Survey) finishScan(w Writer) Step {
+	if s.ScanGoesOn || s.cannotScan() {
+		return Step{}
+	}
+	longer := func(lead text.Safe, until time.Time) Step {
+		return Step{Kind: StepWait, Lead: lead, Commands: w.command("why", s.Globs, w.forOption(until)...), IsLongerRun: true}
+	}
+	allKeys := s.endOfScan(s.Scan.Percent, 0)
+	lockNames := s.endOfScan(s.LockNamesPercent(), inspect.LongWait) // the last lock is watched for that long
+	switch {
+	case w.canWaitUntil(allKeys):
+		return longer("To scan all keys:", allKeys)
+	case s.AwaitsLockNames() && w.canWaitUntil(lockNames):
+		return longer("To finish the scan of lock names:", lockNames)
+	case s.AwaitsLockNames():
+		const lead = "To finish the scan of lock names, and list the locks with their ages:"
+		return Step{Kind: StepDetails, Lead: lead, Commands: w.command("ls", s.lockNameGlobs())}
+	}
+	glob := onlyIf(len(s.Globs) == 0, " or its glob (dlock why 'billing:*')")
+	return Step{Advice: "For a quicker answer, give the lock's key" + glob + ", or run dlock closer to the server."}
+}
+
+// endOfScan estimates when a scan that has covered this percentage will end, and adds a margin. It is zero if the scan
+// has made no progress.
+func (s *Survey) endOfScan(percent int, margin time.Duration) time.Time {
+	if percent == 0 {
+		return time.Time{}
+	}
+	return s.Began.Add(s.Elapsed()*100/time.Duration(percent) + margin)
+}
+
+// lockNameGlobs are the user's globs, or else one for the names with a lock word.
+func (s *Survey) lockNameGlobs() []string {
+	switch {
+	case len(s.Globs) > 0:
+		return s.Globs
+	case len(s.Scan.Match) > 0 && s.Scan.Match[0] != inspect.DefaultMatch: // from an option or a profile
+		return s.Scan.Match[:1]
+	}
+	return []string{"*[Ll]ock*"}
+}
+
+// withoutLateAlarms wraps assess so that it withholds the alarms that only an extended run would raise. For example, a
+// leader that renews every few minutes looks abandoned after one minute, but not in a normal run.
+func (s *Survey) withoutLateAlarms(assess func(*inspect.Lock) inspect.Assessment) func(*inspect.Lock) inspect.Assessment {
+	if s.MayAlarm == nil {
+		return assess
+	}
+	return func(l *inspect.Lock) inspect.Assessment {
+		a := assess(l)
+		wasFoundByScan := s.MayAlarm(l.ID.Key) && !a.Age.Earliest.After(s.Began)
+		if !a.Status.Problem() || wasFoundByScan {
+			return a
+		}
+		wasStuck := Case{Assessment: a}.isStuck() || a.Status.Name == inspect.StatusLeak
+		a.Status = inspect.Status{Name: inspect.StatusHeld}
+		a.Hold = a.Status
+		a.Conclusion = inspect.SeemsUndecided
+		if wasStuck {
+			a.Conclusion = inspect.SeemsSuspect
+		}
+		return a
+	}
+}

@@ -1,0 +1,111 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// Failovers returns the recent changes of primary. An answer begins with them, since they may have caused its other
+// problems. They are over, so they do not count as problems themselves.
+func (s *Survey) Failovers() []inspect.NodeFinding {
+	return slices.DeleteFunc(slices.Clone(s.Findings), func(f inspect.NodeFinding) bool {
+		return f.ID != evidence.FindingFailover
+	})
+}
+
+// AfterFailover says what a failover means for the locks.
+func AfterFailover(f inspect.NodeFinding) text.Safe {
+	return "A lock whose release failed then stays until it expires. " + words.Prose(f.Advice)
+}
+
+// wasLost reports whether the lock's harmful finding is that the server has lost it, for which the clients are not to
+// blame.
+func (c Case) wasLost() bool {
+	harm := c.harmfulBug()
+	return harm != nil && harm.ID == evidence.FindingLost
+}
+
+// mayStayAfterFailover reports whether a stuck, leaked or suspect hold may stay only because its release was lost in a
+// failover.
+func (c Case) mayStayAfterFailover() bool {
+	if c.HoldFailover == inspect.NoFailover || c.Holder.Alive() {
+		return false
+	}
+	isLeaked := c.Status.Name == inspect.StatusLeak || c.Status.Name == inspect.StatusLeaked
+	isSuspectHold := c.Class() == Suspect && !c.mayOverlap()
+	return c.isStuck() || isLeaked || isSuspectHold
+}
+
+func (c Case) isAboutExpiry() bool {
+	cause := c.Cause()
+	return cause != nil && (cause.ID == evidence.FindingRetaken || cause.ID == evidence.FindingOverrun)
+}
+
+// failoverBehindExpiry is what a failover may have done to an expired hold, if that expiry is the lock's problem. It is
+// NoFailover if a trace has proven an overlap or a bug.
+func (c Case) failoverBehindExpiry() inspect.FailoverEffect {
+	if !c.isAboutExpiry() || c.hasProvenOverlap() || c.hasConfirmedBug() {
+		return inspect.NoFailover
+	}
+	return c.ExpiryFailover
+}
+
+// expiryInFailover is the verdict on a hold that expired because its holder kept renewing it on the old primary, or "".
+func (c explainedLock) expiryInFailover() text.Safe {
+	if c.failoverBehindExpiry() != inspect.RenewedOnOldPrimary {
+		return ""
+	}
+	return c.key + " may have had two holders at once because of the failover: one on each primary, " +
+		"unless the first had released it on the old primary."
+}
+
+// shortAdviceOnFailover is the [explainedLock.shortAdvice] for an expiry that a failover may have caused, or "".
+func (c Case) shortAdviceOnFailover() text.Safe {
+	// Renewals on the old primary explain even an overlap that a trace has proven.
+	if c.isAboutExpiry() && c.ExpiryFailover == inspect.RenewedOnOldPrimary {
+		return words.Prose(c.ExpiryFailover.FirstCheck())
+	}
+	return words.Prose(c.failoverBehindExpiry().FirstCheck())
+}
+
+// failoverBehindHold is what a failover may have done to a hold that is reported because it was not released.
+func (c Case) failoverBehindHold() inspect.FailoverEffect {
+	switch {
+	case c.mayStayAfterFailover():
+		return c.HoldFailover
+	case c.losesHolds() && !c.TakenOver:
+		return c.ExpiryFailover
+	}
+	return inspect.NoFailover
+}
+
+// failoverNote names a failover that dlock saw as a possible reason why a hold was not released, or is "".
+func (c Case) failoverNote() text.Safe {
+	switch c.failoverBehindHold() {
+	case inspect.CutOff:
+		return "A release may have been lost in the failover."
+	case inspect.RenewedOnOldPrimary:
+		return "Since the failover, its holder may be renewing it on the old primary."
+	}
+	return ""
+}
+
+// earlierFailover is the fact about a failover before the run. It is only evidence and no part of the verdict, since it
+// may have been months ago. It has no text if the finding about an expiry already names the failover.
+func (c Case) earlierFailover() Fact {
+	isNew := c.failoverBehindHold() == inspect.PossiblyCutOff && c.failoverBehindExpiry() != inspect.PossiblyCutOff
+	return Fact{AboutFailover, onlyIf(isNew, "time unknown; if during the hold, the release may have been lost")}
+}
+
+// failoverNote is the first suspect's note about a failover, for the headline. It is "" if the answer already begins
+// with the failover.
+func (s *Survey) failoverNote() text.Safe {
+	if len(s.Suspects) == 0 || len(s.Failovers()) > 0 {
+		return ""
+	}
+	return s.Suspects[0].failoverNote()
+}

@@ -1,0 +1,91 @@
+package diagnosis
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// A holder that was not seen to be alive may still be running. This file decides when it is too early to advise a
+// release, and words the warning that comes with one.
+
+// expiresOrRenewsSoon reports whether a minute will either free the lock or show that its holder is running.
+// A healthy leader is in this state until dlock has seen its first renewal.
+func (c Case) expiresOrRenewsSoon() bool {
+	return c.Lock.OnRedis() && c.FreesItself && !c.Holder.RenewedByWaiters
+}
+
+// storedExpiresSoon reports whether the user should wait for a key in an unknown format to expire, instead of removing
+// it. It is false once clients reset the key's TTL, since the key may then never expire.
+func (c explainedLock) storedExpiresSoon() bool {
+	stored := c.Run.Stored
+	// Polling misses the resets of a collection's TTL. If this run has already waited a minute, it must not advise
+	// another.
+	const almostAMinute = 50 * time.Second
+	hasWaited := c.now.Sub(c.Run.Began) >= almostAMinute
+	mayStay := c.isTTLBeingReset() || hasWaited
+	if mayStay || stored.picked != "" || c.Class() == Problem {
+		return false
+	}
+	left, expires := stored.expiry.Remaining(c.now)
+	return expires && left < time.Minute
+}
+
+// mayRenewRarely reports whether the holder may be a leader whose first renewal is still to come. Many leaders renew
+// only after half of the TTL.
+func (c Case) mayRenewRarely() bool {
+	left, expires := c.Lock.Expiry.Remaining(c.at)
+	wasNeverRenewed := c.Holder.Renewal == inspect.RenewalUnknown || c.Holder.Renewal == inspect.RenewalAbsent
+	mayBeLeader := c.Standing == inspect.Leading || !c.Usual.Known && c.Lock.Stated == nil
+	return expires && wasNeverRenewed && mayBeLeader && c.Holder.Quiet < left
+}
+
+// waitForEvidence returns the step that replaces the release of a lock without an alarm, if it is too early for one.
+func (c explainedLock) waitForEvidence() (step Step, isTooEarly bool) {
+	// A lock that its waiters renew never expires, and its age may restart with each attempt.
+	if !c.Lock.OnRedis() || c.Holder.Alive() || c.Holder.RenewedByWaiters {
+		return Step{}, false
+	}
+	switch {
+	case c.expiresOrRenewsSoon():
+		step = c.waitAMinute("Within a minute it expires, or a renewal shows that its holder is running.")
+	case !c.isOld(c.now) && c.Standing != inspect.Lapsed:
+		step = c.waitAMinute("It is too early to tell whether this hold ends or stays.")
+	default:
+		return Step{}, false
+	}
+	return step, true
+}
+
+// mayBeLeftToExpire reports whether waiting for the TTL is an alternative to a release.
+func (c explainedLock) mayBeLeftToExpire() bool { return c.FreesItself && !c.isKeptByWaiters() }
+
+// doubt returns the warnings that precede a release command: what else looks like an abandoned lock, and how to tell.
+// all is the whole text. own has only what is specific to this lock, for the live view, whose release dialog has the
+// rest.
+func (c explainedLock) doubt() (all, own text.Safe) {
+	switch {
+	case c.hasNormalAge():
+		own = words.Join(" ", c.dataWarning(), "Release it only if its holder is known to be dead.")
+	case c.mayBeData():
+		own = words.Join(" ", c.dataWarning(), onlyIf(c.mayRenewRarely(), "Its holder may be a leader that renews rarely."))
+	case c.mayBeLeftToExpire():
+		own = "It expires soon unless it is renewed, so release it only if work cannot wait."
+	case c.Conclusion == inspect.SeemsAbandoned:
+	case c.Usual.Known || c.Lock.Expiry.Never || c.Lock.Stated != nil:
+		own = c.doubtAboutHolder()
+	default:
+		own = c.doubtAboutHolder()
+		return own + " Some keys, such as a daily key, are meant to stay, so look at the code.", own
+	}
+	return own, own
+}
+
+func (c Case) doubtAboutHolder() text.Safe {
+	if c.mayRenewRarely() {
+		return "Its holder may be dead, still working, or a leader that renews rarely."
+	}
+	return "Its holder may be dead or still working."
+}

@@ -1,0 +1,215 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// leak is the holds of one group that do not end. A survey reports them as one problem, even if some have an alarm of
+// their own because clients want them.
+type leak struct {
+	group          string
+	size           int
+	wanted         []string // the keys that clients want
+	oldest, newest Case
+	mostWanted     Case
+	holders        leakHolders
+	// worst is the most harmful lock, which gives the leak its place among the problems.
+	worst Case
+	// mayBeLarger says that size is a lower bound: some keys were not read, or some holds are too new to classify.
+	mayBeLarger bool
+}
+
+// mayBeLeaked reports whether a lock is part of its group's leak, if there is one. A lock that is renewed or has a bug
+// stays a separate problem, since the release of the leak would not solve it.
+func (c Case) mayBeLeaked() bool {
+	hasOtherCause := c.Holder.Renewal == inspect.RenewalOnTime || c.harmfulBug() != nil
+	hasLeakStatus := c.Status.Name == inspect.StatusLeak || c.Status.Name == inspect.StatusLeaked
+	return hasLeakStatus || c.isStuck() && !hasOtherCause
+}
+
+func (k *leak) add(c Case) {
+	k.size++
+	k.holders.add(c.Lock)
+	if c.Demand.Any() {
+		k.wanted = append(k.wanted, c.Lock.ID.Key)
+	}
+	if c.Demand.Compare(k.mostWanted.Demand) < 0 {
+		k.mostWanted = c
+	}
+	if Compare(c, k.worst) < 0 {
+		k.worst = c
+	}
+	switch since := c.Age.Since(); {
+	case since.IsZero():
+	case since.Before(k.oldest.Age.Since()):
+		k.oldest = c
+	case since.After(k.newest.Age.Since()):
+		k.newest = c
+	}
+}
+
+// joinLeaks collects the locks of each leak, and links each problem to its leak. It removes the suspects that a leak
+// already counts. A group has a leak only if one of its problems has the status LEAK.
+func (s *Survey) joinLeaks(assess func(*inspect.Lock) inspect.Assessment) {
+	s.leaks = make(map[string]*leak)
+	hasUnreadKeys := !s.isScanned() || s.Scan.Pending+s.Scan.Unread+s.Scan.Capped > 0 || s.NodeTrouble
+	for _, c := range s.Problems {
+		if c.Status.Name == inspect.StatusLeak {
+			group := s.groupOf(c.Lock)
+			s.leaks[group] = &leak{
+				group: group, oldest: *c, newest: *c, worst: *c,
+				holders: make(leakHolders), mayBeLarger: hasUnreadKeys,
+			}
+		}
+	}
+	if len(s.leaks) == 0 {
+		return
+	}
+
+	for _, l := range s.Locks {
+		c := newCase(l, assess(l), s.At)
+		k := s.leaks[s.groupOf(l)]
+		switch {
+		case k == nil:
+		case c.mayBeLeaked():
+			k.add(c)
+		case l.State == inspect.Held && c.Age.Earliest.IsZero() && !c.Holder.Alive():
+			k.mayBeLarger = true
+		}
+	}
+	for _, c := range s.Problems {
+		c.leak = s.leakOf(*c)
+	}
+	if s.Cause != nil {
+		s.Cause.leak = s.leakOf(*s.Cause)
+	}
+	s.Suspects = slices.DeleteFunc(s.Suspects, func(c *Case) bool { return s.leakOf(*c) != nil })
+}
+
+// leakOf returns the leak that counts a lock, or nil.
+func (s *Survey) leakOf(c Case) *leak {
+	if !c.mayBeLeaked() {
+		return nil
+	}
+	return s.leaks[s.groupOf(c.Lock)]
+}
+
+// FollowsLeak reports whether the lock is part of a leak for which another lock stands in the answer.
+func (c Case) FollowsLeak() bool { return c.leak != nil && c.Status.Name != inspect.StatusLeak }
+
+// LeakGroup returns the pattern of the leak that counts the lock, or "".
+func (c Case) LeakGroup() string {
+	if c.leak == nil {
+		return ""
+	}
+	return c.leak.group
+}
+
+// LeakSize is the number of locks in this lock's leak, or 0 if it has none.
+func (c Case) LeakSize() int {
+	if c.leak == nil {
+		return 0
+	}
+	return c.leak.size
+}
+
+// RankedAs returns the case that decides this one's place in a list: the worst lock of its leak, or else itself.
+func (c Case) RankedAs() Case {
+	if c.leak == nil {
+		return c
+	}
+	return c.leak.worst
+}
+
+// leakEvidence is the evidence about a whole leak. It omits the text of the finding, whose count leaves out the locks
+// that clients want.
+func (c explainedLock) leakEvidence() []Fact {
+	k := c.leak
+	var waiting, rate, lastRelease text.Safe
+	if len(k.wanted) > 0 {
+		waiting = "clients want " + text.Some(k.wanted, 2, c.Voice.Key)
+	}
+	first, last := k.oldest.Age.Since(), k.newest.Age.Since()
+	if !first.IsZero() && last.Sub(first) >= time.Second {
+		interval := text.Brief(last.Sub(first) / time.Duration(k.size-1))
+		rate = onlyIf(k.mayBeLarger, "at least ") + "one every " + interval + ", over " + text.Brief(last.Sub(first))
+	}
+	g := c.Snapshot.Groups.Of(c.Lock.ID.Key)
+	if g != nil && !g.LastRelease.IsZero() && g.LastRelease.Before(last) {
+		lastRelease = "no release was seen since " + c.minute(g.LastRelease)
+	}
+
+	c.Case = k.oldest
+	return []Fact{
+		{AboutOldest, c.Voice.Key(c.Lock.ID.Key) + ", held " + words.Held(c.Lock, c.now)},
+		{AboutHolder, k.holders.shared(k.size)},
+		{AboutWaiting, waiting},
+		{AboutUsually, c.usually()},
+		{AboutLeaked, words.Join("; ", rate, lastRelease)},
+		{AboutExpires, c.expires()},
+	}
+}
+
+// CountInLeaks adds locks that were left out of the survey's snapshot to their leaks. There may be very many, so
+// it assesses only those that can change more than a leak's size.
+func (s *Survey) CountInLeaks(omitted []*inspect.Lock) {
+	if len(s.leaks) == 0 {
+		return
+	}
+	for _, l := range omitted {
+		k := s.leaks[s.groupOf(l)]
+		if k == nil {
+			continue
+		}
+		if l.HoldStatus().Name == inspect.StatusLeaked && k.spans(l.Age(s.At).Since()) {
+			k.size++
+			k.holders.add(l)
+			continue
+		}
+		c := Of(&s.Snapshot, l)
+		if c.mayBeLeaked() {
+			k.add(c)
+		}
+	}
+}
+
+// spans reports whether a hold that began at this time is neither the leak's oldest nor its newest.
+func (k *leak) spans(since time.Time) bool {
+	return !since.Before(k.oldest.Age.Since()) && !since.After(k.newest.Age.Since())
+}
+
+// leakHolders counts the locks of a leak by the name of their holder, or else by its traced host.
+type leakHolders map[string]int
+
+func (counts leakHolders) add(l *inspect.Lock) {
+	const most = 100 // each lock may have a name of its own
+	if len(l.Owners) == 0 {
+		return
+	}
+	name, host := lockdesc.NameAndHost(l, &l.Owners[0])
+	if name != "" && counts[name] == 0 && !lockdesc.HoldersOf(l).NameAProcess() {
+		name = ""
+	}
+	holder := cmp.Or(name, host)
+	hasRoom := counts[holder] > 0 || len(counts) < most
+	if holder != "" && hasRoom {
+		counts[holder]++
+	}
+}
+
+// shared names the client that holds more than half of a leak of this size, or is "".
+func (counts leakHolders) shared(size int) text.Safe {
+	for holder, n := range counts {
+		if 2*n > size {
+			return text.Clean(holder) + " (" + text.Count(n) + " of " + text.Count(size) + " locks)"
+		}
+	}
+	return ""
+}
