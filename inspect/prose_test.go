@@ -24,7 +24,7 @@ var proseAllowed = map[string]int{
 	"inspect/dialect/gocraft.go":            1,
 	"inspect/dialect/release.go":            1,
 	"inspect/judge/release_execution.go":    1,
-	"inspect/internal/poll/member.go":       1,
+	"inspect/internal/poll/node.go":         1,
 	"inspect/internal/redis/release.go":     1,
 	"inspect/internal/redis/errorcounts.go": 1,
 	"inspect/internal/redis/probe.go":       1,

@@ -7,7 +7,7 @@ const screenRows = 30
 type Reads struct{ TTL, IdleTime, Companions float64 }
 
 // QuietReads estimates the reads of an old lock that no client touches, among so many locks of one
-// server. It follows the rules of scheduleskip.go. c must have its defaults.
+// server. It follows the rules of schedule_skip_reads.go. c must have its defaults.
 func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 	inTurn := 1 / float64(companionPolls(locks, c.Interval))
 	background := Reads{TTL: 1, IdleTime: inTurn, Companions: inTurn}
@@ -32,7 +32,7 @@ func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 }
 
 // RestingCommands estimates the commands per poll for a key that seems to be a record, in a Watch without a screen. It
-// follows the rules of schedulerecords.go. c must have its defaults.
+// follows the rules of schedule_records.go. c must have its defaults.
 func RestingCommands(c Config) float64 {
 	const perRead = 3 // the TTL, the idle time and the value
 	return perRead * min(1, c.Interval.Seconds()/restFor.Seconds())
