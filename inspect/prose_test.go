@@ -21,17 +21,17 @@ var otherText = []string{"lockcore/", "ui/internal/draw/textfield.go"}
 // proseAllowed is the number of lines in which a file inspects text, and whose text that is.
 var proseAllowed = map[string]int{
 	// A server's reply.
-	"inspect/dialect/gocraft.go":            1,
-	"inspect/dialect/release.go":            1,
-	"inspect/judge/release_execution.go":    1,
-	"inspect/internal/poll/node.go":         1,
-	"inspect/internal/redis/release.go":     1,
-	"inspect/internal/redis/errorcounts.go": 1,
-	"inspect/internal/redis/probe.go":       1,
-	"inspect/internal/redis/scripts.go":     1,
-	"ui/cli/internal/releasecmd/plan.go":    1,
-	"inspect/who/server.go":                 1,
-	"ui/internal/words/unreadable.go":       4,
+	"inspect/dialect/gocraft.go":              1,
+	"inspect/dialect/release.go":              1,
+	"inspect/judge/release_execution.go":      1,
+	"inspect/internal/poll/node_reconnect.go": 1,
+	"inspect/internal/redis/release.go":       1,
+	"inspect/internal/redis/errorcounts.go":   1,
+	"inspect/internal/redis/probe.go":         1,
+	"inspect/internal/redis/scripts.go":       1,
+	"ui/cli/internal/releasecmd/plan.go":      1,
+	"inspect/who/server.go":                   1,
+	"ui/internal/words/unreadable.go":         4,
 	// The error of a library, or the output of a user's command.
 	"demo/store/postgres.go":              2,
 	"inspect/postgres/connect.go":         2, // and a reply of PgBouncer

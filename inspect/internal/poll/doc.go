@@ -3,7 +3,7 @@
 // meaning of a token.
 //
 // Each call of an [Inspector] is one loop: query (inspection.go), then classify and build a snapshot
-// (snapshot.go). The optimisations for very many locks are behind the interface in scheduler.go.
+// (snapshot.go). The optimisations for very many locks are behind the interface in schedule.go.
 //
 // A Watch reads all locks in each poll while a server has up to 4,000. Beyond that it reads the visible
 // ones ([Inspector.SetVisible]) in each poll and the others in rotation, as fast as Config.ScanBudget
@@ -23,29 +23,23 @@
 // that returns among very many locks is up from its first reply: its copy of a lock is AnswerPending until
 // that lock is read again, and the Snapshot is not Complete until all are.
 //
-// # Reading
+// # Files
 //
-//   - watch.go starts a poll once per interval, and scheduler.go decides which node is queried for what.
-//   - followedgroups.go adds the groups that a search has found, and schedulesuspects.go the locks that may
-//     block clients. scheduleskip.go leaves out the reads that would show nothing new.
-//   - longlived.go counts the keys that may be records, and schedulerecords.go reads those only rarely.
-//   - tracedreleases.go adds the locks that only a trace sees held.
-//   - await.go decides how long a poll waits for a slow node, and whether its old samples count meanwhile.
-//   - ballots.go builds a ballot for each voter, and decides whether its sample counts.
-//   - confirm.go rereads the keys on which nodes disagree, and doubt.go decides when a Watch reports that.
-//   - sleep.go keeps the verdicts from before a sleep until the locks are read again.
-//   - survival.go decides which writes a server kept through an outage.
-//   - canceledscan.go reads what an interrupted scan has found.
+// The name of a file begins with its topic. A member is one server of an inspection, which users call a node,
+// and a job is one request to a member.
 //
-// The files schedule*.go (except scheduler.go), stream.go and package lockcache save work with very many locks,
-// and must change no result. Seeded tests such as TestKeptLocksEqualRecomputedOnes check that. Skip these files
-// on a first read.
+//   - inspector, config, inspection: the calls, their settings, and the jobs and replies of one call.
+//   - watch: the loop of a Watch. watch_poll_interval.go decides when the next poll begins.
+//   - scan: the search for new keys. scan_pacing.go sets how much of it one poll may do, and the store
+//     keeps to that limit.
+//   - schedule: which known keys a poll reads and classifies again. schedule_read_pacing.go sets how many.
+//   - node: each member's state: slow, down, reconnecting or restarted.
+//   - table: the known keys, with each member's last sample.
+//   - vote: which samples count as votes, and the rereads when nodes disagree.
+//   - snapshot: the classification of the keys, and the result of a poll.
+//   - stream: a list of any length, in batches.
+//   - release: sending a plan or its undo. A guard has the servers watch the keys while a user confirms.
 //
-// # Releasing
-//
-//   - execute.go sends a plan, and throttle.go bounds the load of concurrent plans.
-//   - guard.go has the servers watch keys before a prompt, and listguard.go does so for a long list.
-//     guardlimit.go bounds their connections.
-//   - openwatches.go retries such a watch, and distinguishes a failure from a server that cannot watch keys.
-//   - hung.go keeps the reads of a release from waiting again for a node that has timed out.
+// The files schedule_*.go and stream*.go, and package lockcache, save work with very many locks. They must change
+// no result, which seeded tests such as TestKeptLocksEqualRecomputedOnes check. Skip them on a first read.
 package poll

@@ -2,11 +2,8 @@ package poll
 
 import (
 	"context"
-	"math/rand/v2"
-	"strings"
 	"time"
 
-	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/inspect/store"
@@ -141,65 +138,6 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	}
 }
 
-// failed updates a member's status after a failed request, and schedules the retry.
-func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
-	m.failures++
-	m.status.NextTry = now.Add(in.retryPause(m, f))
-	// Earlier measurements would be taken for current ones.
-	m.status.RTT = evidence.Maybe[time.Duration]{}
-	m.status.ReplicaLag = evidence.Maybe[time.Duration]{}
-	m.status.Commands = 0
-	m.status.LookTime = 0
-	if m.eager {
-		m.status.NextTry = now
-	}
-	m.interrupted = true
-	m.eager = false
-	m.refusal = ""
-	state := judge.NodeDown
-	switch f.Cause {
-	case evidence.NotServing:
-		m.refusal = f.Text
-		if busy(f.Text) {
-			state = judge.NodeDenied
-		}
-	case evidence.Denied:
-		state = judge.NodeDenied
-	}
-	in.become(m, state, f.Text, now)
-	m.status.RepliesLate = f.Cause == evidence.TimedOut && !f.Unconnected
-	m.status.RejectsLogin = f.RejectsLogin
-}
-
-const (
-	// reconnectPause is shorter than the default interval, so that a node which is back is found by the next poll.
-	reconnectPause = 500 * time.Millisecond
-	// With overloadPause and its timeout, a server that replies late gets less than a third of the usual polls.
-	overloadPause = 1500 * time.Millisecond
-)
-
-// retryPause backs off where attempts do harm: rejected logins fill a log, a tunnel logs in again each time, and
-// MySQL blocks a host after many broken connections. Connecting to a Redis that is down costs it nothing.
-func (in *inspection) retryPause(m *member, f *evidence.Failure) time.Duration {
-	backoff := store.Backoff(m.failures, rand.Float64())
-	isLoading := f.Cause == evidence.NotServing && !busy(f.Text)
-	switch {
-	case in.layout.Store != dialect.Redis || f.InTunnel:
-		return backoff
-	case f.Cause == evidence.TimedOut && !f.Unconnected:
-		return min(backoff, overloadPause)
-	case f.Cause == evidence.TimedOut, f.Cause == evidence.Unreachable, isLoading:
-		return reconnectPause
-	}
-	return backoff
-}
-
-// busy reports whether a server that rejects dlock is running with its data: it is in a
-// long script, or has no connection left. One that is loading is still down.
-func busy(reply string) bool {
-	return strings.Contains(reply, "BUSY ") || strings.Contains(reply, "max number of clients")
-}
-
 // become sets a node's state, and records the event for the next snapshot. The first state is no
 // event.
 func (in *inspection) become(m *member, state judge.NodeState, why string, now time.Time) {
@@ -231,68 +169,5 @@ func (in *inspection) become(m *member, state judge.NodeState, why string, now t
 	case !up(state) && up(old), state != old && downOrDenied(state) && downOrDenied(old):
 		// Clients may be locking on a node that rejects dlock, but not on one that is down.
 		in.history.Add(judge.NodeLost(m.status, now))
-	}
-}
-
-// noteSurvivors passes to package judge what a reply shows of the writes that a member kept through its last outage.
-func (in *inspection) noteSurvivors(m *member, answers []store.Question) {
-	if m.survival.resumed.IsZero() {
-		return
-	}
-	for n := range answers {
-		m.survival.compare(&answers[n].Before, &answers[n].Sample)
-	}
-	in.history.Kept(m.status.Name, m.survival.keptThrough(&m.facts))
-}
-
-// longestOn is the longest remaining TTL of a member's locks, by its last samples.
-func (t *table) longestOn(m *member, now time.Time) time.Duration {
-	var longest time.Duration
-	for _, k := range t.known {
-		at := t.place(m, k.key)
-		if at < 0 || k.lock == nil || k.lock.Companion != nil {
-			continue
-		}
-		one, ok := k.sample(at)
-		switch {
-		case !ok || one.Presence != evidence.Present:
-		case one.Never, k.lock.SeemsRecord():
-			longest = max(longest, judge.RestartShown)
-		default:
-			longest = max(longest, one.Expiry().At.Sub(now))
-		}
-	}
-	return longest
-}
-
-// keyFloor is the least server time charged for a key, since round trip minus latency is an estimate.
-const keyFloor = time.Microsecond
-
-// pace is the measured cost of reading one key on a server.
-type pace struct {
-	wall    time.Duration // elapsed time for a key that is read in turns
-	rotated time.Duration // server time for such a key
-	visible time.Duration // server time for a key that every poll reads
-	keys    int           // how many of those there were
-}
-
-// learn updates the pace from a poll. A slow machine or network can only inflate the measured server
-// time, so the estimate falls at once and rises gradually.
-func (p *pace) learn(keys, rotated store.Spending) {
-	least := func(old *time.Duration, s store.Spending) {
-		if s.Keys == 0 {
-			return
-		}
-		one := max(keyFloor, s.Server/time.Duration(s.Keys))
-		if *old > 0 {
-			one = min(one, *old+*old/32+1)
-		}
-		*old = one
-	}
-	least(&p.visible, keys)
-	least(&p.rotated, rotated)
-	p.keys = keys.Keys
-	if rotated.Keys > 0 {
-		p.wall = max(1, (p.wall+rotated.Wall/time.Duration(rotated.Keys))/2)
 	}
 }

@@ -180,3 +180,23 @@ func (r *restart) settle(w earlierLock) bool {
 	r.steadyMissing = r.steadyMissing || w.steady
 	return true
 }
+
+// longestOn is the longest remaining TTL of a member's locks, by its last samples.
+func (t *table) longestOn(m *member, now time.Time) time.Duration {
+	var longest time.Duration
+	for _, k := range t.known {
+		at := t.place(m, k.key)
+		if at < 0 || k.lock == nil || k.lock.Companion != nil {
+			continue
+		}
+		one, ok := k.sample(at)
+		switch {
+		case !ok || one.Presence != evidence.Present:
+		case one.Never, k.lock.SeemsRecord():
+			longest = max(longest, judge.RestartShown)
+		default:
+			longest = max(longest, one.Expiry().At.Sub(now))
+		}
+	}
+	return longest
+}

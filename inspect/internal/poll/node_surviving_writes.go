@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/store"
 )
 
 // survival determines up to when a server has kept its writes through a restart or failover. A server loses
@@ -64,4 +65,15 @@ func hasReplicated(f, old *evidence.Facts) bool {
 		return f.ReplOffset.Known && f.ReplOffset.Value >= old.ReplOffset.Value
 	}
 	return f.FormerReplID == old.ReplID && f.FormerReplEnd > old.ReplOffset.Value
+}
+
+// noteSurvivors passes to package judge what a reply shows of the writes that a member kept through its last outage.
+func (in *inspection) noteSurvivors(m *member, answers []store.Question) {
+	if m.survival.resumed.IsZero() {
+		return
+	}
+	for n := range answers {
+		m.survival.compare(&answers[n].Before, &answers[n].Sample)
+	}
+	in.history.Kept(m.status.Name, m.survival.keptThrough(&m.facts))
 }

@@ -2,22 +2,9 @@ package poll
 
 import (
 	"cmp"
-	"slices"
 
-	"dlock/inspect/dialect"
 	"dlock/inspect/judge"
-	"dlock/inspect/store"
 )
-
-// Suspend closes the connections on which servers report new keys to a Watch. The Watch opens
-// them again by itself. A server also stops reporting within two seconds if the process is stopped.
-func (i *Inspector) Suspend() {
-	for _, s := range i.deployment.Layout().Servers {
-		if server, ok := s.(interface{ Suspend() }); ok {
-			server.Suspend()
-		}
-	}
-}
 
 // discovery records how soon a Watch finds new locks. The slowest reachable node decides.
 func (in *inspection) discovery(p *judge.Progress) {
@@ -61,40 +48,41 @@ func (in *inspection) discovery(p *judge.Progress) {
 	}
 }
 
-// keepNames lets the next Watch of a Redis read the present locks before its scan reaches them.
-func (w *watch) keepNames() {
-	if w.layout.Store != dialect.Redis || len(w.shown) == 0 {
-		return
-	}
-	var names []string
-	for _, l := range w.shown[:min(len(w.shown), refreshMost)] {
-		if l.Companion == nil {
-			names = append(names, l.ID.Key)
+func (in *inspection) progress() judge.Progress {
+	p := judge.Progress{Match: in.match, Explicit: in.inspector.config.Explicit, Cut: in.overrun}
+	p.BeyondMatch = in.inspector.config.SampleForms && in.inspector.config.Discover && in.searches()
+	passes := -1
+	for _, m := range in.members {
+		p.Keys = max(p.Keys, int64(m.scanned.Names))
+		if in.layout.Sharded() {
+			p.Others += m.scanned.Others
+			p.Unread += m.scanned.Unread
+			p.Denied += m.scanned.Denied
+			p.MorePossible += m.scanned.MorePossible
+			p.Capped += m.scanned.Capped
+			p.Outside += m.scanned.Outside
+		} else {
+			p.Others = max(p.Others, m.scanned.Others)
+			p.Unread = max(p.Unread, m.scanned.Unread)
+			p.Denied = max(p.Denied, m.scanned.Denied)
+			p.MorePossible = max(p.MorePossible, m.scanned.MorePossible)
+			// Each node leaves out other keys, and a key that one has found is read on all.
+			foundByOthers := max(0, len(in.known)-m.scanned.Names)
+			p.Capped = max(p.Capped, m.scanned.Capped-foundByOthers)
+			p.Outside = max(p.Outside, m.scanned.Outside)
+		}
+		p.Unsurveyed = p.Unsurveyed || m.scanned.Unsurveyed
+		p.Unsampled = p.Unsampled || m.scanned.Unsampled
+		p.SamplesDenied = p.SamplesDenied || m.scanned.SamplesDenied
+		if p.LargestGroup == "" {
+			p.LargestGroup = m.scanned.LargestGroup
+		}
+		p.Cut = p.Cut || m.scanned.Cut
+		isScanned := m.answers() && m.status.State != judge.NodeDenied
+		if isScanned && (passes < 0 || m.scanned.Passes < passes) {
+			passes = m.scanned.Passes
 		}
 	}
-	w.inspector.mu.Lock()
-	defer w.inspector.mu.Unlock()
-	w.inspector.earlier = names
-}
-
-// earlierNames returns what keepNames has kept, as far as it still matches.
-func (w *watch) earlierNames() []string {
-	w.inspector.mu.Lock()
-	defer w.inspector.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(w.inspector.earlier), func(key string) bool {
-		return !dialect.MatchesAny(w.match, key)
-	})
-}
-
-// nameSorter is the Sort of a [store.Find].
-type nameSorter = func(names []string) (about []store.Question, others []string)
-
-// withNames adds names to those that a search finds.
-func withNames(sort nameSorter, presumed []string) nameSorter {
-	if len(presumed) == 0 {
-		return sort
-	}
-	return func(names []string) ([]store.Question, []string) {
-		return sort(slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, presumed)))))
-	}
+	p.Passes = max(0, passes)
+	return p
 }

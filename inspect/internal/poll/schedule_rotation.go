@@ -204,21 +204,3 @@ func (t *watchScheduler) askedAt(k *knownKey) time.Time {
 	}
 	return oldest
 }
-
-const (
-	// initialKeysPerPoll is the number of keys per poll until the cost of a key is measured.
-	initialKeysPerPoll = 500
-	// minKeysPerPoll is the minimum, however slow the server.
-	minKeysPerPoll = 100
-)
-
-// keysPerPoll returns how many keys of the rotation a server can be queried for in one poll. They get half of
-// the budget, less the cost of the visible locks, and at most a quarter of the interval.
-func (m *member) keysPerPoll(interval time.Duration, budget float64) int {
-	p := m.pace
-	if p.rotated == 0 || p.wall == 0 {
-		return initialKeysPerPoll
-	}
-	share := time.Duration(float64(interval)*budget/2) - time.Duration(p.keys)*p.visible
-	return max(minKeysPerPoll, int(min(share/p.rotated, interval/4/p.wall)))
-}

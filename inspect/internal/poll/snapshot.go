@@ -233,44 +233,5 @@ func (in *inspection) addNodes(p *draft) judge.DeploymentFacts {
 	return d
 }
 
-func (in *inspection) progress() judge.Progress {
-	p := judge.Progress{Match: in.match, Explicit: in.inspector.config.Explicit, Cut: in.overrun}
-	p.BeyondMatch = in.inspector.config.SampleForms && in.inspector.config.Discover && in.searches()
-	passes := -1
-	for _, m := range in.members {
-		p.Keys = max(p.Keys, int64(m.scanned.Names))
-		if in.layout.Sharded() {
-			p.Others += m.scanned.Others
-			p.Unread += m.scanned.Unread
-			p.Denied += m.scanned.Denied
-			p.MorePossible += m.scanned.MorePossible
-			p.Capped += m.scanned.Capped
-			p.Outside += m.scanned.Outside
-		} else {
-			p.Others = max(p.Others, m.scanned.Others)
-			p.Unread = max(p.Unread, m.scanned.Unread)
-			p.Denied = max(p.Denied, m.scanned.Denied)
-			p.MorePossible = max(p.MorePossible, m.scanned.MorePossible)
-			// Each node leaves out other keys, and a key that one has found is read on all.
-			foundByOthers := max(0, len(in.known)-m.scanned.Names)
-			p.Capped = max(p.Capped, m.scanned.Capped-foundByOthers)
-			p.Outside = max(p.Outside, m.scanned.Outside)
-		}
-		p.Unsurveyed = p.Unsurveyed || m.scanned.Unsurveyed
-		p.Unsampled = p.Unsampled || m.scanned.Unsampled
-		p.SamplesDenied = p.SamplesDenied || m.scanned.SamplesDenied
-		if p.LargestGroup == "" {
-			p.LargestGroup = m.scanned.LargestGroup
-		}
-		p.Cut = p.Cut || m.scanned.Cut
-		isScanned := m.answers() && m.status.State != judge.NodeDenied
-		if isScanned && (passes < 0 || m.scanned.Passes < passes) {
-			passes = m.scanned.Passes
-		}
-	}
-	p.Passes = max(0, passes)
-	return p
-}
-
 // manyKeys is the threshold of [judge.Rules.ManyKeys].
 const manyKeys = 50

@@ -1,0 +1,76 @@
+package poll
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// firstScanFactor multiplies the budget of the first scan.
+const firstScanFactor = 12
+
+// search adds the next part of the scan to a job, and the work that a Refresh has requested.
+func (w *watch) search(m *member, j *job) {
+	if m.rematch {
+		m.scanned = store.Progress{}
+		m.rematch = false
+		m.checked = time.Time{}
+		m.previous = time.Time{}
+	}
+	if m.scanned.Passes > 0 && !m.rescanning && w.needsRescan(m) {
+		m.rescanning = true
+		m.interrupted = true
+	}
+
+	interval := w.inspector.currentInterval()
+	share := j.budget
+	isFirst := m.scanned.Passes == 0 || m.scanned.Counting || m.rescanning
+	if isFirst && !w.isScanOptional {
+		share = min(1, share*firstScanFactor)
+	}
+	j.find = &store.Find{
+		Budget: j.budget,
+		Limit:  store.Limit{Wall: interval / 4, Server: time.Duration(float64(interval) * share)},
+	}
+	j.find.Interval = interval
+	j.find.OtherDatabases = w.inspector.config.OtherDatabases
+	j.find.SlotsMoved = m.rescanning
+	j.find.Background = !w.inspector.hasScreen.Load()
+	if m.launched.IsZero() {
+		j.presumedNames = w.earlierNames()
+	}
+	if w.history.IsInGap(m.status.Name, w.inspector.now()) {
+		j.forceRead = orWithoutTTL(j.forceRead)
+	}
+	if m.fresh {
+		j.forceRead = w.freshKeys()
+		j.retry = true
+		m.fresh = false
+	}
+}
+
+// hasUngroupedKey reports whether a key exists and has no group. For any other key the scan matters: it finds the names
+// that resemble a missing one, and the other locks of a group, which can show a leak.
+func hasUngroupedKey(s *judge.Snapshot, key string) bool {
+	if key == "" {
+		return false
+	}
+	pattern := dialect.GroupOf(key)
+	if learned := s.Groups.Of(key); learned != nil {
+		pattern = learned.Pattern
+	}
+	isHeld := func(l *judge.Lock) bool { return l.ID.Key == key && l.State == judge.Held }
+	return pattern == key && slices.ContainsFunc(s.Locks, isHeld)
+}
+
+// orWithoutTTL extends a selection of keys, which may be nil, by those whose next holder only a read can show.
+func orWithoutTTL(selects func(*knownKey) bool) func(*knownKey) bool {
+	return func(k *knownKey) bool {
+		lacksTTL := slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Never })
+		return lacksTTL || selects != nil && selects(k)
+	}
+}

@@ -1,0 +1,78 @@
+package poll
+
+import (
+	"context"
+	"slices"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/store"
+)
+
+// keepNames lets the next Watch of a Redis read the present locks before its scan reaches them.
+func (w *watch) keepNames() {
+	if w.layout.Store != dialect.Redis || len(w.shown) == 0 {
+		return
+	}
+	var names []string
+	for _, l := range w.shown[:min(len(w.shown), refreshMost)] {
+		if l.Companion == nil {
+			names = append(names, l.ID.Key)
+		}
+	}
+	w.inspector.mu.Lock()
+	defer w.inspector.mu.Unlock()
+	w.inspector.earlier = names
+}
+
+// earlierNames returns what keepNames has kept, as far as it still matches.
+func (w *watch) earlierNames() []string {
+	w.inspector.mu.Lock()
+	defer w.inspector.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(w.inspector.earlier), func(key string) bool {
+		return !dialect.MatchesAny(w.match, key)
+	})
+}
+
+// nameSorter is the Sort of a [store.Find].
+type nameSorter = func(names []string) (about []store.Question, others []string)
+
+// withNames adds names to those that a search finds.
+func withNames(sort nameSorter, presumed []string) nameSorter {
+	if len(presumed) == 0 {
+		return sort
+	}
+	return func(names []string) ([]store.Question, []string) {
+		return sort(slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, presumed)))))
+	}
+}
+
+// showFirstKeys polls Config.FirstKeys before the scan, whose first part takes seconds among many locks on a slow link.
+func (w *watch) showFirstKeys(ctx context.Context) {
+	keys := slices.DeleteFunc(slices.Clone(w.inspector.config.FirstKeys), func(key string) bool {
+		return w.layout.Store != dialect.Redis || !dialect.MatchesAny(w.match, key)
+	})
+	if len(keys) == 0 || len(w.earlierNames()) > 0 {
+		return
+	}
+	w.followServers(ctx)
+	w.mu.Lock()
+	for _, key := range slices.Concat(keys, w.leaderKeys()) {
+		w.mark(w.admit(key))
+	}
+	w.mu.Unlock()
+	w.startPoll(ctx, func(*member, *job) {})
+	w.awaitReplies(ctx)
+	w.confirm(ctx, false)
+	w.show(ctx)
+}
+
+// leaderKeys are the stated leaders that each poll must read, since a snapshot without them says that they are missing.
+func (w *watch) leaderKeys() (keys []string) {
+	for _, s := range w.inspector.config.Statements {
+		key, isWhole := s.Key()
+		if isWhole && s.Leaders.Value > 0 && slices.Contains(w.match, s.Pattern()) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
