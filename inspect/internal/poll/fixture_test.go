@@ -23,15 +23,15 @@ func lock(t *testing.T, snap judge.Snapshot, key string) judge.Lock {
 	return judge.Lock{}
 }
 
-// when is a round trip that took no time.
+// when returns a round trip that took no time.
 func when(at time.Time) *evidence.Trip { return &evidence.Trip{Sent: at, Received: at} }
 
-// text is what a string holds.
+// text returns the reading of a string key with a value.
 func text(value string) *evidence.Reading {
 	return evidence.Decode(dialect.Text("lock:x", value), dialect.Libraries{})
 }
 
-// sampled is a report's part about keys of which samples were taken.
+// sampled returns the answers of a report that has these samples.
 func sampled(samples map[string]evidence.Sample) []store.Question {
 	var out []store.Question
 	for key, one := range samples {

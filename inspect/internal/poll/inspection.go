@@ -17,7 +17,7 @@ type purpose uint8
 const (
 	forLook   purpose = iota
 	forGet            // reads given keys and lists each, lock or not; does not scan
-	forWatch          // ended locks stay listed for a while
+	forWatch          // polls until it is canceled; ended locks stay listed for a while
 	forStream         // each key is found once, by one server, and classified once
 )
 
@@ -34,9 +34,9 @@ type inspection struct {
 	history     *judge.History // guarded by the table's mutex
 	leaders     *judge.LeaderCheck
 	tooManyKeys bool // a server has more keys than Config.LookMost
-	rechecks    int  // pauses made so far, see recheck
+	rechecks    int  // counts the pauses that recheck has made
 	replies     chan reply
-	shown       []*judge.Lock // of the last snapshot
+	shown       []*judge.Lock // the locks of the last snapshot
 	nodeLocks   nodeLocks
 	migrations  map[int]migration // by slot
 	doubts      map[*knownKey]doubt
@@ -65,7 +65,7 @@ func newInspection(i *Inspector, p purpose) *inspection {
 		Error: "no cluster node serves this key's slot",
 	}}}
 	in.adopt(i.deployment.Layout())
-	in.history.Sought = in.sought
+	in.history.Sought = in.listsIfPossible
 	return in
 }
 
@@ -81,7 +81,7 @@ type job struct {
 	presumedNames           []string             // keys to treat as found by that scan
 	feed                    store.Feed           // if not nil, is read instead of the server
 	betweenPolls            bool                 // runs between two polls, and does not count towards their cost
-	facts, plain, retry     bool                 // as in the request
+	facts, plain, retry     bool                 // see Facts, Plain and Retry of [store.Request]
 }
 
 func everyKey(*knownKey) bool { return true }
@@ -127,7 +127,7 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 		} else {
 			r.Report = in.request(ctx, m.server, q)
 		}
-		in.inspector.noteResult(ctx, m.server, r.Err)
+		in.inspector.recordResult(ctx, m.server, r.Err)
 		if check != nil && endsScan(q.Find, r.Progress) {
 			r.slots = check
 			if r.Err == nil {
@@ -141,7 +141,8 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 	}()
 }
 
-// prepareRequest turns a job into a request. That takes the member's buffer of questions, and resumes its scan.
+// prepareRequest turns a job into a request. The request takes over the member's buffer of questions, and continues
+// the member's scan.
 func (in *inspection) prepareRequest(m *member, j job) store.Request {
 	q := store.Request{
 		Find:       j.find,
@@ -168,7 +169,7 @@ func (in *inspection) prepareRequest(m *member, j job) store.Request {
 		f.Match = in.match
 		f.Last = m.scanned
 		f.Anew = m.interrupted
-		f.Sort = in.sorter(m, in.recall)
+		f.Sort = in.sorter(m, in.questionsForFound)
 		f.Sort = withNames(f.Sort, j.presumedNames)
 		f.Discover = in.inspector.config.Discover
 		f.Followed = in.followed
@@ -200,14 +201,14 @@ func (in *inspection) applyReply(ctx context.Context, r reply) {
 
 	m.busy = false
 	m.facts = r.Facts
-	m.noteReply(now, r.Err)
+	m.recordJobEnd(now, r.Err)
 	server := judge.ServerFacts{Answers: true, Facts: m.facts}
 	m.status.QuarantineEnds = server.Resting(now)
 	if r.Progress != nil {
-		m.takeProgress(*r.Progress, r.Err)
+		m.storeProgress(*r.Progress, r.Err)
 	}
 	if r.slots != nil {
-		in.takeSlotCheck(m, r.slots, now)
+		in.applySlotCheck(m, r.slots, now)
 	}
 	if r.Err != nil {
 		if ctx.Err() == nil {
@@ -219,7 +220,7 @@ func (in *inspection) applyReply(ctx context.Context, r reply) {
 
 	in.tooManyKeys = in.tooManyKeys || r.GaveUp
 	in.detectRestart(m, now)
-	in.noteSurvivors(m, r.Answers)
+	in.reportSurvivingWrites(m, r.Answers)
 	in.history.Counted(m.status.Name, &m.facts)
 	for n := range r.Answers {
 		in.storeSample(m, &r.Answers[n])
@@ -240,9 +241,9 @@ func (in *inspection) applyReply(ctx context.Context, r reply) {
 	}
 }
 
-// takeProgress keeps the state of the scan. A failed request delivers no keys, so a pass that has ended in it
-// proves no key absent.
-func (m *member) takeProgress(p store.Progress, err error) {
+// storeProgress keeps the state of a member's scan. A failed request delivers no keys, so a pass that has ended in
+// such a request does not prove any key absent.
+func (m *member) storeProgress(p store.Progress, err error) {
 	if err != nil {
 		p.Began = m.scanned.Began
 		p.MatchBegan = m.scanned.MatchBegan
@@ -251,7 +252,8 @@ func (m *member) takeProgress(p store.Progress, err error) {
 	m.scanned = p
 }
 
-// markWithoutTTL follows a gap in the polls, after which such a key may have another hold although it looks unchanged.
+// markWithoutTTL queues the keys without a TTL for classification. It is called after a gap in the polls, during
+// which such a key may have changed hands without any visible change.
 func (in *inspection) markWithoutTTL(answers []store.Question) {
 	for n := range answers {
 		if answers[n].Sample.Never {
@@ -263,8 +265,8 @@ func (in *inspection) markWithoutTTL(answers []store.Question) {
 func (in *inspection) storeSample(m *member, a *store.Question) {
 	k, _ := a.From.(*knownKey)
 	if k == nil || k.dropped {
-		// The key is new, was dropped during the request, or has ended. A Stream needs an absent key too:
-		// the other nodes that have it will not report it again.
+		// The key is new, was dropped during the request, or has ended. A Stream on Redlock stores an absent key too,
+		// since the other nodes that have it will not report it again.
 		_, voters := in.voters(a.Key)
 		streamNeedsIt := in.purpose == forStream && len(voters) != 1
 		if a.Sample.Presence == evidence.Absent && in.known[a.Key] == nil && !streamNeedsIt {

@@ -36,7 +36,7 @@ func (s *scripted) Look(_ context.Context, q store.Request) store.Report {
 	return q.AnswerFrom(s.locks, when(time.Now()))
 }
 
-// inspectorOf has so many scripted servers.
+// inspectorOf returns an inspector of the given number of scripted servers.
 func inspectorOf(servers int, c Config) *Inspector {
 	l := &store.Layout{Topology: evidence.Redlock}
 	for n := range servers {
@@ -45,14 +45,14 @@ func inspectorOf(servers int, c Config) *Inspector {
 	return New(l, c, time.Now)
 }
 
-// schedulerOf makes what a Watch has.
+// schedulerOf returns the scheduler and inspection of a Watch, without running it.
 func schedulerOf(i *Inspector) *watchScheduler {
 	t := newWatchScheduler(newInspection(i, forWatch))
 	t.scheduler = t
 	return t
 }
 
-// sendReport has a member report.
+// sendReport applies a report as if a member had sent it.
 func sendReport(in *inspection, member int, r store.Report) {
 	in.members[member].launched = in.inspector.now()
 	in.applyReply(context.Background(), reply{Report: r, from: in.members[member]})
@@ -72,7 +72,7 @@ func TestNoBudgetIsMoreThanAllTime(t *testing.T) {
 	}
 }
 
-// Permissions may have changed while a server was away, and its cursor is worth nothing.
+// Permissions may have changed while a server was down, and its scan cursor may be invalid.
 func TestAServerThatWasAwayIsAskedAnew(t *testing.T) {
 	in := newInspection(inspectorOf(1, Config{}), forLook)
 	server := in.members[0].server.(*scripted)
@@ -118,7 +118,7 @@ func TestWatchWithThePlainAgenda(t *testing.T) {
 	})
 }
 
-// Companions that all nodes' scans have gone past are forgotten.
+// A companion is dropped once the scans of all nodes have ended without finding it.
 func TestSweep(t *testing.T) {
 	base := time.Now()
 	s, _ := crew(2, 0)
@@ -128,17 +128,17 @@ func TestSweep(t *testing.T) {
 	s.addRelated([]evidence.Sighting{one("f1"), one("f2")}, base)
 	s.addRelated([]evidence.Sighting{one("f2")}, base.Add(time.Minute))
 	s.members[0].scanned.Began = base.Add(time.Second)
-	s.sweep()
+	s.dropMissingCompanions()
 	if len(s.related.companionsOf("l")) != 2 {
 		t.Error("forgotten before all nodes were scanned")
 	}
 	s.members[1].scanned.Began = base.Add(2 * time.Second)
-	s.sweep()
+	s.dropMissingCompanions()
 	if got := s.related.companionsOf("l"); len(got) != 1 || got[0].Key != "f2" || s.related.count != 1 {
 		t.Errorf("%+v, %d", got, s.related.count)
 	}
 	s.members[0].scanned.Began, s.members[1].scanned.Began = base.Add(time.Hour), base.Add(time.Hour)
-	s.sweep()
+	s.dropMissingCompanions()
 	if len(s.related.companions) != 0 || s.related.count != 0 {
 		t.Errorf("%+v", s.related.companions)
 	}
@@ -171,8 +171,8 @@ func TestLookAsksAnewAboutWhatWasToldLongAgo(t *testing.T) {
 	}
 }
 
-// What a Get has read counts unless the Watch has read later, and a job that
-// was under way with what was known before does not undo it.
+// A Watch adopts the samples of a Get unless its own are newer. A job that was already running does not overwrite
+// them.
 func TestCorrectionsOfAWatch(t *testing.T) {
 	i := inspectorOf(1, Config{})
 	base := time.Now()
@@ -206,7 +206,7 @@ func TestCorrectionsOfAWatch(t *testing.T) {
 	}
 }
 
-// What is missing on a server that ran on while it was silent was given back.
+// If a server kept running while it was unreachable, a lock that is missing afterwards was released, and not lost.
 func TestAServerThatRanOnHasForgottenNothing(t *testing.T) {
 	for run, forgets := range map[string]bool{"one": false, "another": true, "": true} {
 		in := newInspection(inspectorOf(1, Config{}), forWatch)
@@ -223,8 +223,8 @@ func TestAServerThatRanOnHasForgottenNothing(t *testing.T) {
 	}
 }
 
-// A refresh that comes while a node is being asked must not be lost when that
-// question fails: the node may have come back a moment after it was sent.
+// A refresh during a request must not be lost when that request fails: the node may have come back just after it was
+// sent.
 func TestRefreshWhileANodeIsAskedIsNotLost(t *testing.T) {
 	i := inspectorOf(1, Config{})
 	s := newInspection(i, forWatch)

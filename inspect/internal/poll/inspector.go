@@ -92,7 +92,7 @@ func (i *Inspector) newHistory() *judge.History {
 	})
 }
 
-// wholeKeys returns the keys of the globs that match only one, or nil.
+// wholeKeys returns the keys that some glob names in full, without a wildcard, or nil if there are none.
 func wholeKeys(globs []string) (keys map[string]bool) {
 	for _, glob := range globs {
 		key, isKey := dialect.GlobName(glob)
@@ -107,12 +107,15 @@ func wholeKeys(globs []string) (keys map[string]bool) {
 	return keys
 }
 
-// Look takes one complete snapshot: it scans all nodes in parallel for Config.Match and reads the keys that
-// it finds. Each command is bounded by its node's timeout, and the whole scan only by ctx. The error wraps
-// [ErrNoNode] if no node replied, or is that of ctx; the Snapshot holds what is known in either case. A
-// node that denies access has replied; its NodeStatus has the reason. The error's text may hold bytes from
-// a server. Canceling ctx returns at once, even while a node hangs; the request to that node ends in the
-// background, at its timeout or when the node is closed. Config.ReadAfterCancel changes that.
+// Look takes one complete snapshot: it scans all nodes in parallel for Config.Match and reads the keys that it finds.
+// Each command is bounded by its node's timeout, and the whole scan only by ctx.
+//
+// The error wraps [ErrNoNode] if no node replied, or is that of ctx; the Snapshot holds what is known in either case.
+// A node that denies access has replied; its NodeStatus has the reason. The error's text may hold bytes from a
+// server.
+//
+// Canceling ctx returns at once, even while a node hangs, unless Config.ReadAfterCancel is set. The request to that
+// node ends in the background, at its timeout or when the node is closed.
 func (i *Inspector) Look(ctx context.Context) (judge.Snapshot, error) {
 	i.deployment.LookUp(ctx, nil)
 	in := newInspection(i, forLook)
@@ -176,7 +179,7 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 	in.history.Mask = found || live != nil
 	in.history.ShowsPossibleTokens = i.config.ShowsPossibleTokens && live == nil
 	in.history.Sought = nil
-	for _, key := range in.expect(live, wanted) {
+	for _, key := range in.keysForGet(live, wanted) {
 		in.enter(key)
 	}
 
@@ -235,7 +238,7 @@ func (i *Inspector) currentInterval() time.Duration {
 	return i.interval
 }
 
-// failure returns the error of a finished refresh.
+// failure returns the error for a finished Look, Get or Stream: that of ctx, or [ErrNoNode] if no node has replied.
 func (in *inspection) failure(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -28,7 +28,7 @@ type member struct {
 	scanned        store.Progress
 	pace           pace
 	inbox          map[*knownKey]evidence.Sample // what a concurrent Get has read
-	fresh          bool                          // a user's refresh: the next poll reads all values
+	fresh          bool                          // the user has requested a refresh, so the next poll reads all values
 	notices        store.Notices                 // nil without a subscription
 	unlisten       context.CancelFunc
 	backlog        backlog // only [watchScheduler] reads it
@@ -39,23 +39,23 @@ type member struct {
 	// knownUnreachable is set in a Get if a running Watch or an earlier request got no reply from the server.
 	knownUnreachable bool
 
-	// For a shard, checked and previous are when its last two scans began that were followed by a slot check.
-	// feedBegan is when its feed began.
+	// These are for a shard. checked is the start of its last scan that was followed by a slot check, and previous
+	// that of the one before. feedBegan is when a Stream began to scan it.
 	checked, previous, feedBegan time.Time
 	unchecked                    bool // the last slot check failed
 	rescanning                   bool // the scan under way is for slots that it has received
 
-	failures    int    // in a row
+	failures    int    // consecutive failed requests
 	rematch     bool   // its scan still uses earlier globs
-	interrupted bool   // it has failed since it last searched
+	interrupted bool   // its scan may have to start again, as after a failed request
 	refusal     string // the error of a server that is reachable but not serving
 	// eager is set by a refresh while the node is busy: if that request fails, the next has no backoff.
 	eager bool
-	// back is when a node that must catch up was first queried after an outage. Older samples do not
-	// count. It is zero if all do.
+	// back is when the node was first queried after an outage, while its keys are still being reread. Older samples
+	// do not count. It is zero at other times.
 	back time.Time
 
-	run      evidence.Facts // the last that had a run ID
+	run      evidence.Facts // the last facts that had a run ID
 	restart  restart
 	survival survival
 	// lost is the longest remaining TTL of its locks at its last restart, unknown before a restart.
@@ -130,17 +130,17 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	st.Removed = r.Removed
 	switch {
 	case r.Unlisted != "" && in.purpose != forGet:
-		in.become(m, judge.NodeDenied, r.Unlisted, now)
+		in.setState(m, judge.NodeDenied, r.Unlisted, now)
 	case f.Role == "replica":
-		in.become(m, judge.NodeReplica, "", now)
+		in.setState(m, judge.NodeReplica, "", now)
 	default:
-		in.become(m, judge.NodeUp, "", now)
+		in.setState(m, judge.NodeUp, "", now)
 	}
 }
 
-// become sets a node's state, and records the event for the next snapshot. The first state is no
-// event.
-func (in *inspection) become(m *member, state judge.NodeState, why string, now time.Time) {
+// setState sets a node's state, and records the change as an event for the next snapshot. A node's first state causes
+// no event.
+func (in *inspection) setState(m *member, state judge.NodeState, why string, now time.Time) {
 	old := m.status.State
 	since := m.status.Since
 	m.status.Error = why

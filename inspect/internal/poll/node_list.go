@@ -28,18 +28,18 @@ func (w *watch) followServers(ctx context.Context) {
 	}
 
 	first := true
-	var well []string
+	var reachable []string
 	for _, m := range w.members {
 		first = first && m.status.State == judge.NodePending
 		if m.answers() {
-			well = append(well, m.status.Addr)
+			reachable = append(reachable, m.status.Addr)
 		}
 	}
 	if first {
 		d.LookUp(ctx, nil)
 	} else {
 		go func() {
-			if d.LookUp(ctx, well) {
+			if d.LookUp(ctx, reachable) {
 				store.Signal(i.nudge)
 			}
 		}()
@@ -94,8 +94,8 @@ func (in *inspection) adopt(l *store.Layout) {
 	}
 }
 
-// replace makes m the replacement of another server, as after a failover. The samples stay: they are the
-// best knowledge of what the new server had.
+// replace makes m the replacement of another server, as after a failover. The old server's samples stay in the table,
+// since they are the best guess at what the new server has.
 func (m *member) replace(before *member) {
 	if before.server.Describe().Missing {
 		// It was a placeholder for a server that could not be found.
@@ -167,8 +167,8 @@ func (r *memberList) up() int {
 	return up
 }
 
-// sorter returns the Sort of a [store.Find]: it sets apart the keys of other shards, and ask turns the rest
-// into questions.
+// sorter returns the Sort of a [store.Find]. That function sets apart the names of other shards, and calls ask to
+// turn the rest into questions.
 func (r *memberList) sorter(
 	m *member, ask func(*member, []string) []store.Question,
 ) func([]string) ([]store.Question, []string) {

@@ -30,13 +30,13 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	switch f.Cause {
 	case evidence.NotServing:
 		m.refusal = f.Text
-		if busy(f.Text) {
+		if isBusyReply(f.Text) {
 			state = judge.NodeDenied
 		}
 	case evidence.Denied:
 		state = judge.NodeDenied
 	}
-	in.become(m, state, f.Text, now)
+	in.setState(m, state, f.Text, now)
 	m.status.RepliesLate = f.Cause == evidence.TimedOut && !f.Unconnected
 	m.status.RejectsLogin = f.RejectsLogin
 }
@@ -44,15 +44,17 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 const (
 	// reconnectPause is shorter than the default interval, so that a node which is back is found by the next poll.
 	reconnectPause = 500 * time.Millisecond
-	// With overloadPause and its timeout, a server that replies late gets less than a third of the usual polls.
+	// overloadPause, together with the timeout, gives a server that replies too late under a third of the usual
+	// polls.
 	overloadPause = 1500 * time.Millisecond
 )
 
-// retryPause backs off where attempts do harm: rejected logins fill a log, a tunnel logs in again each time, and
-// MySQL blocks a host after many broken connections. Connecting to a Redis that is down costs it nothing.
+// retryPause returns how long to wait before a failed node is tried again. Connecting to a Redis that is down costs
+// it nothing, so that pause is short and constant. The pause grows where attempts do harm: rejected logins fill a
+// log, a tunnel logs in again each time, and MySQL blocks a host after many broken connections.
 func (in *inspection) retryPause(m *member, f *evidence.Failure) time.Duration {
 	backoff := store.Backoff(m.failures, rand.Float64())
-	isLoading := f.Cause == evidence.NotServing && !busy(f.Text)
+	isLoading := f.Cause == evidence.NotServing && !isBusyReply(f.Text)
 	switch {
 	case in.layout.Store != dialect.Redis || f.InTunnel:
 		return backoff
@@ -64,8 +66,8 @@ func (in *inspection) retryPause(m *member, f *evidence.Failure) time.Duration {
 	return backoff
 }
 
-// busy reports whether a server that rejects dlock is running with its data: it is in a
-// long script, or has no connection left. One that is loading is still down.
-func busy(reply string) bool {
+// isBusyReply reports whether an error reply comes from a server that is running with its data: it is in a long
+// script, or has no connection left. A server that is loading counts as down.
+func isBusyReply(reply string) bool {
 	return strings.Contains(reply, "BUSY ") || strings.Contains(reply, "max number of clients")
 }

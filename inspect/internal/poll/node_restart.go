@@ -8,18 +8,18 @@ import (
 	"dlock/inspect/judge"
 )
 
-// detectRestart notices by the run ID that a member has restarted, or that its address now leads to a replica.
-// A server that is replaced between two polls is never seen to be down, but can lose as much. The table still
-// has its samples from before that.
+// detectRestart notices by the run ID that a member has restarted, or that its address now leads to a former replica.
+// A server that is replaced between two polls is never seen to be down, but can lose locks all the same. The table
+// must still have the samples from before this reply.
 func (in *inspection) detectRestart(m *member, now time.Time) {
 	f := &m.facts
 	name := m.status.Name
-	silent := m.failures > 0
+	wasDown := m.failures > 0
 	known := m.run.RunID != ""
 	same := m.run.RunID == f.RunID || f.IsSiblingOf(&m.run)
 	switch {
 	case m.moved != "": // replace has begun the comparison
-	case silent:
+	case wasDown:
 		m.survival = survival{resumed: m.launched, before: m.run}
 	case known && !same && f.RunID != "":
 		m.survival = survival{resumed: f.Replaced, before: m.run}
@@ -35,16 +35,16 @@ func (in *inspection) detectRestart(m *member, now time.Time) {
 	switch {
 	case !known && f.Uptime.Known:
 		in.history.Away(name, f.Started()) // ages from earlier runs of dlock may predate it
-	case !known, same && !silent:
+	case !known, same && !wasDown:
 	case same:
 		in.history.RanOn(name)
-	case f.FailedOver && silent:
-		m.moved = m.status.Addr // become reports it
+	case f.FailedOver && wasDown:
+		m.moved = m.status.Addr // setState reports it
 	case f.FailedOver:
 		in.history.Away(name, f.Replaced.Add(-time.Nanosecond)) // samples from Replaced on are the new primary's
 		in.history.Add(judge.NodeReplaced(name, judge.Failover{From: m.status.Addr, To: m.status.Addr}, now))
 		in.compareAfterFailover(m)
-	case !silent:
+	case !wasDown:
 		in.history.Away(name, f.Replaced)
 		in.history.Add(judge.NodeBack(name, "went down between refreshes, reachable again", true, now))
 	case f.Uptime.Known:
@@ -53,8 +53,8 @@ func (in *inspection) detectRestart(m *member, now time.Time) {
 	m.run = *f
 }
 
-// compareAfterFailover has a Watch read its keys on a member's new primary before its next snapshot, which reports the
-// locks that have survived. The poll that found the failover may have skipped keys, or read them on the old primary.
+// compareAfterFailover makes a Watch reread its keys on a member's new primary, so that the next snapshot reports
+// which locks have survived. The poll that found the failover may have skipped keys, or read them on the old primary.
 func (in *inspection) compareAfterFailover(m *member) {
 	if in.purpose != forWatch {
 		return
@@ -86,10 +86,11 @@ const (
 type restart struct {
 	at      time.Time             // when the restart was noticed
 	aofSize evidence.Maybe[int64] // before the restart
-	open    []earlierLock
+	open    []earlierLock         // those whose fate is not known yet
 
-	kept, missing, steadyMissing bool // of some [earlierLock]
-	proven                       bool
+	// These say that some earlier lock has survived, that some is missing, and that a missing one was steady.
+	kept, missing, steadyMissing bool
+	proven                       bool // the server has lost locks
 }
 
 // earlierLock is a lock that the server had before the restart.
@@ -97,7 +98,7 @@ type earlierLock struct {
 	key    *knownKey
 	voter  int
 	before evidence.Sample
-	steady bool
+	steady bool // it had been held for at least steadyHold
 }
 
 func (w earlierLock) unexpiredAt(at time.Time) bool {
@@ -108,7 +109,8 @@ func (w earlierLock) storedIn(one evidence.Sample) bool {
 	return one.Presence == evidence.Present && one.Reading.Equal(w.before.Reading)
 }
 
-// restartOf picks the earlier locks. It must run before any reply of the restarted server is stored.
+// restartOf picks some of the locks that a member had before its restart. It must run before any reply of the
+// restarted server is stored.
 func (t *table) restartOf(m *member, now time.Time) restart {
 	r := restart{at: now, aofSize: m.run.AOFSize}
 	for _, k := range t.known {

@@ -13,14 +13,19 @@ const (
 	// timeoutGrace is added to a server's timeout when a Watch waits for it, so that both a reply and a timeout are
 	// reported in the poll that caused them.
 	timeoutGrace = 50 * time.Millisecond
-	// minLateAfter is above a TCP retransmission or a fork.
+	// minLateAfter is longer than the delay from a TCP retransmission or from a server's fork.
 	minLateAfter = 500 * time.Millisecond
 )
 
-// awaitReplies receives replies until no member is busy or ctx ends. A Watch waits for at most the longest timeout,
-// and less for a minority that is far slower than usual. Those members are then late: their jobs go on, and only a
-// timeout makes them down. A timeout is for one round trip, so the Watch goes on waiting for the members that a quorum
-// needs while those keep replying. A Get waits as briefly for the members that are known to be unreachable.
+// awaitReplies receives replies until no member is busy or ctx ends.
+//
+// A Watch waits for at most the longest timeout, and less for a minority that is far slower than usual. It then marks
+// those members as late. Their jobs go on, and only a timeout makes them down.
+//
+// A timeout applies to one round trip, and a job has several. So a Watch keeps waiting for the members that a quorum
+// needs, as long as they keep replying.
+//
+// A Get waits only briefly for the members that are known to be unreachable.
 func (in *inspection) awaitReplies(ctx context.Context) {
 	began := in.inspector.now()
 	var deadline, late <-chan time.Time
@@ -37,11 +42,11 @@ func (in *inspection) awaitReplies(ctx context.Context) {
 		case <-late:
 			in.markLate()
 		case <-deadline:
-			if more := in.patienceForQuorum(); more > 0 {
+			if more := in.timeLeftForQuorum(); more > 0 {
 				deadline = time.After(more + timeoutGrace)
 				continue
 			}
-			if in.replied() > 0 { // otherwise the link may be slow, and no sample is newer than theirs
+			if in.replied() > 0 { // if none has replied, the link may be slow for all
 				in.markLate()
 			}
 			return
@@ -51,9 +56,9 @@ func (in *inspection) awaitReplies(ctx context.Context) {
 	}
 }
 
-// patienceForQuorum is for how long enough busy members to complete a quorum are within the timeout of their present
-// round trip. It is zero if too few are, or if none is needed.
-func (in *inspection) patienceForQuorum() time.Duration {
+// timeLeftForQuorum returns how much longer the busy members can still complete a quorum before their round trips
+// time out. It is zero if too few of them can, or if a quorum has already replied.
+func (in *inspection) timeLeftForQuorum() time.Duration {
 	needed := in.inspector.quorum - in.replied()
 	if in.inspector.quorum < 2 || needed <= 0 {
 		return 0
@@ -72,13 +77,14 @@ func (in *inspection) patienceForQuorum() time.Duration {
 	return left[len(left)-needed]
 }
 
-// timeLeft is how long the round trip that follows the member's last one may still take.
+// timeLeft returns the time until the member's current round trip times out, counted from its last reply.
 func (m *member) timeLeft(now time.Time) time.Duration {
 	d := m.server.Describe()
 	return d.RepliedAt.Add(d.Timeout).Sub(now)
 }
 
-// awaits leaves out the members of a Watch that are down or late, since they would slow every poll.
+// awaits reports whether a poll waits for a member. A Watch does not wait for one that is down or late, since that
+// would slow every poll.
 func (in *inspection) awaits(m *member) bool {
 	if in.purpose != forWatch {
 		return m.busy && !m.late
@@ -95,7 +101,8 @@ func (in *inspection) longestTimeout() (longest time.Duration) {
 	return longest
 }
 
-// canProceed reports whether locks may be classified without the busy members: by a quorum, or on any shard.
+// canProceed reports whether enough members have replied to classify locks without the busy ones: a quorum, or any
+// one shard of a cluster.
 func (in *inspection) canProceed() bool {
 	isExpected := func(m *member) bool { return m.busy && !m.knownUnreachable }
 	if in.purpose != forWatch && slices.ContainsFunc(in.members, isExpected) {
@@ -114,9 +121,9 @@ func (in *inspection) replied() int {
 	return replied
 }
 
-// lateAfter is how much longer to wait once enough members have replied. It allows for a link that is slow for all,
-// for a member that is always slow, and for a user who has raised the timeout. A member that has never replied
-// needs only the last, since it has no samples that could be outdated.
+// lateAfter returns how much longer to wait once enough members have replied. The wait is longer if the link is slow
+// for all members, if a member is always slow, or if the user has raised the timeout. For a member that has never
+// replied only the timeout matters, since it has no samples that could be outdated.
 func (in *inspection) lateAfter(othersTook time.Duration) time.Duration {
 	wait := briefWait(in.longestTimeout())
 	for _, m := range in.members {
@@ -145,8 +152,8 @@ func (in *inspection) markLate() {
 
 func (m *member) expectedJobTime() time.Duration { return m.jobTime * 3 / 2 }
 
-// isStalled reports whether a late member has exceeded its timeout. A retry or a tunnel's login can keep it from
-// being down for much longer.
+// isStalled reports whether a late member has exceeded its timeout. It may be marked as down only much later, because
+// of a retry or a tunnel's login.
 func (m *member) isStalled(now time.Time) bool {
 	if !m.late || m.timeLeft(now) > 0 {
 		return false
@@ -171,15 +178,16 @@ func (in *inspection) stallHidesLocks(now time.Time) bool {
 	return in.layout.Sharded() || replying < in.inspector.quorum
 }
 
-func (m *member) noteReply(now time.Time, err error) {
+func (m *member) recordJobEnd(now time.Time, err error) {
 	m.late = false
 	if err == nil {
 		m.jobTime = max(now.Sub(m.launched), m.jobTime-m.jobTime/16)
 	}
 }
 
-// discountLate leaves out the sample of a late voter unless another voter confirms it. Otherwise
-// each lock that has changed since its last reply would seem to have left a key there. last may be nil.
+// discountLate ignores the old sample of a late voter, unless another voter's current sample has the same value.
+// Otherwise each lock that has changed hands since would seem to have left a key on the late voter. last is the key's
+// lock in the last snapshot, or nil.
 func discountLate(voters []*member, ballots judge.Ballots, last *judge.Lock) {
 	if len(voters) == 1 {
 		return
@@ -191,8 +199,8 @@ func discountLate(voters []*member, ballots judge.Ballots, last *judge.Lock) {
 	}
 }
 
-// stillLacksHold reports whether a late voter lacked a degraded hold that goes on. Its delay cures nothing, so the
-// lock stays degraded until that node replies or is down.
+// stillLacksHold reports whether a degraded lock still has the same holder, whose token the late voter lacked in its
+// old ballot. A slow reply does not restore the token, so the lock stays degraded until the voter replies or is down.
 func stillLacksHold(old *judge.Ballot, ballots judge.Ballots, last *judge.Lock) bool {
 	if last == nil || last.CopyVerdict() != judge.CopiesDegraded {
 		return false

@@ -9,10 +9,10 @@ import (
 	"dlock/inspect/store"
 )
 
-// A release reads its lock several times. Once an independent node has timed out, the later reads still query it, so
-// that it counts as soon as it is back. But they wait only briefly for it if a quorum has replied.
+// A release reads its lock several times. Once a Redlock node has timed out, the later reads still query it, so that
+// it counts as soon as it is back. But they wait only briefly for it if a quorum has replied.
 
-// hungFor is for how long a timeout is remembered. It leaves time for a prompt.
+// hungFor is how long a timeout is remembered. It is long enough for a user to answer a prompt between two reads.
 const hungFor = time.Minute
 
 // hungServers has the time of each server's last request, if that has timed out.
@@ -25,9 +25,9 @@ func isTimeout(err error) bool {
 	return err != nil && evidence.FailureOf(err).Cause == evidence.TimedOut
 }
 
-// noteResult records how a request to a server has ended. No other server can reply for a shard or a single server,
-// so those always get their whole timeout.
-func (i *Inspector) noteResult(ctx context.Context, server store.Server, err error) {
+// recordResult remembers whether a request to a Redlock node has timed out. No other server can reply for a shard or
+// a single server, so those always get their whole timeout.
+func (i *Inspector) recordResult(ctx context.Context, server store.Server, err error) {
 	if i.quorum == 1 || ctx.Err() != nil {
 		return
 	}
@@ -72,7 +72,8 @@ func staysHung(ctx context.Context, server store.Server) bool {
 	}
 }
 
-// within returns a read that fails if r has not ended after a limit, counted from now. r then ends at its own timeout.
+// within returns a read that fails if r has not ended within limit from now. r then goes on in the background until
+// its own timeout.
 func (r pendingRead) within(limit time.Duration) pendingRead {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	go func() {

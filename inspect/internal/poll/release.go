@@ -13,13 +13,15 @@ import (
 	"dlock/inspect/store"
 )
 
-// Execute carries out a plan. On each node that has a step to send, it runs a script, in parallel and once,
-// that deletes the key if it still holds exactly the plan's token. Then it rereads the key for a short
-// while, to report whether the lock stays free. It retries only a plan that a demoted primary has
-// rejected, with all its checks. A dry run sends nothing. If
-// [judge.Plan.ComparesHold], it first reads the lock again, and sends nothing after a sign of a new hold. A
-// plan with a guard is sent only if the key has not been written; see [Inspector.Guard]. Primaries and
-// the owners of slots are looked up before sending and before each later read.
+// Execute carries out a plan. On each node that has a step to send, it runs a script that deletes the key if it still
+// holds exactly the plan's token. The scripts run in parallel, and once. Then it rereads the key for a short while,
+// to report whether the lock stays free. A dry run sends nothing.
+//
+// If [judge.Plan.ComparesHold], it first reads the lock again, and sends nothing after a sign of a new hold. A plan
+// with a guard is sent only if the key has not been written; see [Inspector.Guard].
+//
+// Primaries and the owners of slots are looked up before sending and before each later read. Only a plan that a
+// demoted primary has rejected is retried, with all its checks.
 //
 // For a plan of [judge.PlanUndo] it reads first, writes only if the lock is free, and rolls back writes
 // that do not reach a quorum.
@@ -56,7 +58,7 @@ func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judg
 	}
 
 	queues := i.readQueues(detached, p, e)
-	i.note(&e.Result, e.Finish(queues, i.now()))
+	i.reportToWatch(&e.Result, e.Finish(queues, i.now()))
 	return e.Result
 }
 
@@ -166,7 +168,8 @@ func (i *Inspector) checkAndSend(
 	return e, true
 }
 
-// holdBack ends a plan without a read, which would reset the idle time that a later release may need.
+// holdBack ends a plan that must wait for another confirmation. It does not read the key, since that would reset the
+// idle time that a later release may need.
 func (i *Inspector) holdBack(p judge.Plan) *judge.Execution {
 	e, _ := judge.NewExecution(p, i.quorum, false, false, i.now())
 	for n, s := range p.Steps {
@@ -178,7 +181,7 @@ func (i *Inspector) holdBack(p judge.Plan) *judge.Execution {
 	return e
 }
 
-// routed returns the plan with each step for the shard that serves its key at present.
+// routed returns a copy of the plan in which each step goes to the shard that now serves its key.
 func (i *Inspector) routed(p judge.Plan) judge.Plan {
 	if l := i.deployment.Layout(); l.Sharded() {
 		p.Steps = slices.Clone(p.Steps)
@@ -213,7 +216,7 @@ func (i *Inspector) eachStep(p judge.Plan, do func(step int, server store.Server
 	wg.Wait()
 }
 
-func act(ctx context.Context, server store.Server, a evidence.Action) (dialect.Effect, error) {
+func sendAction(ctx context.Context, server store.Server, a evidence.Action) (dialect.Effect, error) {
 	if server == nil {
 		return 0, errNoSuchNode
 	}

@@ -12,8 +12,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// MaxGuarded is how many connections one guard opens to each server at most, unless its keys must be grouped by hash
-// slot. Up to so many keys have one each, if the server has room.
+// MaxGuarded is the most connections that one guard opens to each server, unless its keys must be grouped by hash
+// slot. Up to MaxGuarded keys get a connection each, if the server has room.
 const MaxGuarded = 16
 
 // keyWatch is a key that the server at addr watches.
@@ -23,17 +23,19 @@ type keyWatch struct {
 	end  context.CancelFunc // closes its connection
 }
 
-// guardWatches are the connections of one guard: one for each key and server, or else only those of a list.
+// guardWatches are the connections of one guard. If each key has its own connection to each server, they are in keys.
+// Otherwise the keys share connections, and only list is set.
 type guardWatches struct {
 	keys map[judge.NodeKey]keyWatch
 	list *watchedList
-	// queried says that [Inspector.Written] has checked the list, so that only the list knows of earlier writes.
+	// queried says that [Inspector.Written] has checked the list. Writes before that check are recorded only in the
+	// list.
 	queried bool
 	// order is higher for a guard that began later.
 	order int
 }
 
-// asList returns the list, or else a new one of the keys.
+// asList returns the guard's list, or builds one from the connections of its single keys.
 func (w guardWatches) asList() *watchedList {
 	if w.list != nil {
 		return w.list
@@ -46,17 +48,20 @@ type guards struct {
 	mu      sync.Mutex
 	watches map[*judge.Guard]guardWatches
 	begun   int
-	// shares has how many connections the guards may keep to each node that was found full, until all have ended.
+	// shares has, for each node that was found full, how many connections all guards together may keep to it. It is
+	// cleared when the last guard ends.
 	shares map[string]int
 }
 
 // Guard makes the servers watch keys until ctx ends, for one release each; see [judge.Plan.Guarded]. Call it
 // before reading the locks that a user is to confirm. It returns nil for a store that cannot watch keys.
 //
-// More keys than it has connections are watched in batches, which should be released in the order of keys.
-// A write to one of them then stops the whole list, as after [judge.Guard.ForList]; see [judge.Plan.Overruling].
-// It first counts the free connections, and keeps to [judge.Guard.ConnectionLimit]. Without keys it does only that.
-// If a server turns out to have fewer, the guards give back half of those that they have to it.
+// If there are more keys than connections, the keys are watched in batches, and should be released in the order
+// given. A write to one of them then stops the whole list, as after [judge.Guard.ForList]; see
+// [judge.Plan.Overruling].
+//
+// Guard first counts the servers' free connections, and keeps to [judge.Guard.ConnectionLimit]. Without keys it only
+// counts. If a server turns out to be full, the guards close half of their connections to it.
 func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	if _, can := i.deployment.Layout().Servers[0].(store.KeyWatcher); !can {
 		return nil
@@ -85,7 +90,7 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	return g
 }
 
-// watchKeys opens no more connections to each server than there is room for, and enters the keys' states in g.
+// watchKeys opens at most room connections to each server, and records the keys' states in g.
 func (i *Inspector) watchKeys(
 	ctx context.Context, layout *store.Layout, keys []string, room int, g *judge.Guard,
 ) (watches guardWatches) {
@@ -94,7 +99,7 @@ func (i *Inspector) watchKeys(
 	switch {
 	case len(keys) == 0:
 	case room == 0:
-		enterNoConnection(layout, keys, g)
+		recordNoConnection(layout, keys, g)
 	case inBatches && len(keys) > connections:
 		watches.list = i.watchList(ctx, layout, keys, room, g)
 	default:
@@ -131,7 +136,8 @@ func (gs *guards) listToQuery(g *judge.Guard) *watchedList {
 	return watches.list
 }
 
-// watchLimit is [judge.Guard.MaxConnections], and whether those can watch several keys each.
+// watchLimit returns the servers' limit for [judge.Guard.MaxConnections], 0 for none. inBatches says that one
+// connection can watch several keys.
 func watchLimit(layout *store.Layout) (connections int, inBatches bool) {
 	for _, server := range layout.Servers {
 		watcher, can := server.(store.KeyWatcher)
@@ -150,7 +156,7 @@ func stores(layout *store.Layout, server int, key string) bool {
 	return !layout.Sharded() || layout.Owner(key) == server
 }
 
-// watchEach opens a connection for each key and server, and enters their states in g.
+// watchEach opens a connection for each key and server, and records their states in g.
 func (i *Inspector) watchEach(
 	ctx context.Context, layout *store.Layout, keys []string, g *judge.Guard,
 ) map[judge.NodeKey]keyWatch {
@@ -179,14 +185,14 @@ func (i *Inspector) watchEach(
 				return nil
 			}})
 		}
-		opening.Go(func() { opener.open(ctx, server, requests, enterState(g, &mu, name)) })
+		opening.Go(func() { opener.open(ctx, server, requests, stateRecorder(g, &mu, name)) })
 	}
 	opening.Wait()
 	return watches
 }
 
-// enterState returns a function that enters the state of a key on one node in g, under mu.
-func enterState(g *judge.Guard, mu *sync.Mutex, node string) stateReport {
+// stateRecorder returns a function that records the state of a key on one node in g, under mu.
+func stateRecorder(g *judge.Guard, mu *sync.Mutex, node string) stateReport {
 	return func(key string, state judge.WatchState) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -228,16 +234,19 @@ func (gs *guards) of(g *judge.Guard) guardWatches {
 	return watches
 }
 
-// begunWatch is the guard of one step just before it is sent. The zero value is for a step without one.
+// begunWatch is the state of one step's watch just before the step is sent. The zero value is for a step without a
+// watch.
 type begunWatch struct {
 	watch store.KeyWatch
 	lost  bool
 }
 
-// beginWatches checks all of a plan's watches before any step is sent, so that a lost one does not leave
-// the lock released on only some nodes. A needed watch that could not be started counts as lost. routed is
-// the plan with the servers that are responsible now. change is what the guard of a list has against the plan.
-// A unique token is sent without a watch that is lost, since the release compares it.
+// beginWatches checks all of a plan's watches before any step is sent, so that a lost watch does not leave the lock
+// released on only some nodes. A needed watch that could not be started counts as lost. A plan with a unique token
+// does without a lost watch, since its script compares the token.
+//
+// routed is the plan with the servers that are responsible now. change is the reason, if any, for which the guard of
+// a list stops the plan.
 func (i *Inspector) beginWatches(ctx context.Context, p, routed judge.Plan) (begun []begunWatch, change judge.Change) {
 	begun = make([]begunWatch, len(p.Steps))
 	if p.Guard == nil {
@@ -271,8 +280,8 @@ func (i *Inspector) beginWatches(ctx context.Context, p, routed judge.Plan) (beg
 	return begun, change
 }
 
-// lostOnReachableNode reports whether a watch was lost although its node has replied to the read l. For an
-// unreachable node, a second confirmation would change nothing.
+// lostOnReachableNode reports whether a watch was lost on a node that was reachable when the lock l was reread. Only
+// then is the user prompted again: for an unreachable node, a second confirmation would change nothing.
 func lostOnReachableNode(p judge.Plan, begun []begunWatch, l *judge.Lock) bool {
 	for n, s := range p.Steps {
 		unreachable := func(c judge.Copy) bool { return c.Node == s.Node && c.Answer == judge.AnswerUnreachable }

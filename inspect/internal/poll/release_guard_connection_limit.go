@@ -13,8 +13,8 @@ import (
 
 // This file decides how many connections a guard may open.
 
-// connectionsLeft is how many a new guard of so many keys may open to each server. It enters its count in g.
-// A lone key costs one connection, as any command does, so its release does not wait for a count.
+// connectionsLeft returns how many connections a new guard may open to each server. It stores the servers' free
+// connections in g. A lone key costs one connection, as any command does, so they are not counted for it.
 func (i *Inspector) connectionsLeft(ctx context.Context, layout *store.Layout, keys int, g *judge.Guard) int {
 	open := i.guards.connections()
 	if keys != 1 || open > 0 {
@@ -57,7 +57,7 @@ func (i *Inspector) freeConnections(ctx context.Context, servers []store.Server)
 	return fewest
 }
 
-func enterNoConnection(layout *store.Layout, keys []string, g *judge.Guard) {
+func recordNoConnection(layout *store.Layout, keys []string, g *judge.Guard) {
 	for _, key := range keys {
 		for n, server := range layout.Servers {
 			if stores(layout, n, key) {
@@ -67,7 +67,7 @@ func enterNoConnection(layout *store.Layout, keys []string, g *judge.Guard) {
 	}
 }
 
-// connections is at most how many the guards have open to one server.
+// connections returns an upper bound on the connections that all guards have open to one server.
 func (gs *guards) connections() (open int) {
 	gs.mu.Lock()
 	all := slices.Collect(maps.Values(gs.watches))

@@ -9,12 +9,13 @@ import (
 	"dlock/inspect/judge"
 )
 
-// A proxy has its own limit on connections, and a user without INFO cannot count the free ones. A full server then
-// shows only in that it takes no new connection while it replies on the open ones. Those never reconnect, so a server
-// that is down or has restarted cannot pass for a full one.
+// The count of free connections can be wrong or missing: a proxy has its own limit, and a user may lack INFO. A
+// server is then known to be full only if it accepts no new connection while it replies on the open ones. A guard's
+// connections never reconnect, so a server that is down or has restarted is not mistaken for a full one.
 
-// giveBackToFullNodes takes a guard that has just begun. If it has filled a node, it closes all connections of that
-// guard, and as many of earlier ones as it takes to leave half. The caller then watches its keys with fewer.
+// giveBackToFullNodes checks whether the new guard g has used up a node's connections. If so, it closes all
+// connections of g, and those of earlier guards until at most half of the total remain. The caller then watches the
+// keys of g again, with fewer connections.
 func (gs *guards) giveBackToFullNodes(ctx context.Context, g *judge.Guard) (hasGivenBack bool) {
 	shares := make(map[string]int)
 	for _, node := range failedNodes(g) {
@@ -78,8 +79,8 @@ func (gs *guards) withinShares(limit int) int {
 	return limit
 }
 
-// listsOpenTo returns the lists that have a connection to a node. The newest come first, since they have the least
-// time to lose.
+// listsOpenTo returns the lists that have a connection to a node. The newest come first: they have watched for the
+// shortest time, so closing them loses the least.
 func (gs *guards) listsOpenTo(node string) (lists []*watchedList) {
 	gs.mu.Lock()
 	all := maps.Clone(gs.watches)
@@ -138,7 +139,7 @@ func (l *watchedList) getsReply(ctx context.Context, node string) bool {
 	return isWatched
 }
 
-// giveBack closes up to so many of the batches that a node watches. Their keys count as no longer watched.
+// giveBack closes at most the given number of the batches that a node watches. Their keys then count as not watched.
 func (l *watchedList) giveBack(node string, most int) (closed int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -11,9 +11,10 @@ import (
 	"dlock/inspect/store"
 )
 
-// A transaction ends all watches of its connection, so a key that shares one cannot be released in a
-// transaction of its own. Instead, all batches of a list are checked before its first release, and each again
-// just before its own. A lock is then unwatched only while its batch is being sent.
+// A Redis transaction ends all watches of its connection, so a key that shares a connection cannot be released in a
+// transaction of its own. Instead, all batches of a list are checked for writes before the first release. Each batch
+// is checked again just before its own keys are released. A lock is then unwatched only while its batch is being
+// sent.
 
 // beforeFirstRound is the round of a check that precedes any confirmation.
 const beforeFirstRound = -1
@@ -23,10 +24,10 @@ type watchedList struct {
 	batchOf map[string]*watchedBatch // by key
 
 	mu sync.Mutex
-	// addrs has the address of each node that has watched its keys all the time, by name.
+	// addrs has, by name, the address of each node that has lost none of its watches.
 	addrs map[string]string
-	// Rounds count the confirmations. Those below checked have had their first check, and those below stopped
-	// have found a write.
+	// Each confirmation by the user begins a round, numbered from 0. In the rounds below checked, the whole list has
+	// been checked. In the rounds below stopped, a check has found a write.
 	checked, stopped int
 }
 
@@ -34,12 +35,13 @@ type watchedList struct {
 type watchedBatch struct {
 	watches map[string]store.ListWatch // by node
 	ends    []context.CancelFunc       // close their connections
-	// alone says that it is one key with its own connections.
+	// alone says that the batch is a single key with its own connections.
 	alone   bool
 	written bool
 	// isGivenBack says that its connections were closed to make room on a server.
 	isGivenBack bool
-	// admitted is watchedList.addrs as of the batch's last check, after which dlock writes its keys. It is nil before.
+	// admitted is nil until the batch's last check, after which dlock itself writes its keys. It is then a copy of
+	// watchedList.addrs.
 	admitted map[string]string
 }
 
@@ -52,7 +54,7 @@ func (b *watchedBatch) close() {
 	b.ends = nil
 }
 
-// change is what a write to the batch says about each of its keys.
+// change returns what a write to the batch means for each of its keys: that key was written, or only may have been.
 func (b *watchedBatch) change() judge.Change {
 	if b.alone {
 		return judge.ChangeWritten
@@ -60,7 +62,7 @@ func (b *watchedBatch) change() judge.Change {
 	return judge.ChangeInBatch
 }
 
-// listOfEach is the list of keys that have a connection each.
+// listOfEach builds a list from keys that have their own connections, with one batch for each key.
 func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
 	l := &watchedList{batchOf: make(map[string]*watchedBatch), addrs: make(map[string]string)}
 	for at, w := range watches {
@@ -75,7 +77,7 @@ func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
 }
 
 // watchList opens up to [MaxGuarded] connections to each server, or more for a server that needs one for each hash
-// slot, but never more than there is room for. It enters the keys' states in g.
+// slot, but never more than there is room for. It records the keys' states in g.
 func (i *Inspector) watchList(ctx context.Context, layout *store.Layout, keys []string, room int, g *judge.Guard) *watchedList {
 	connections := min(MaxGuarded, room)
 	size := (len(keys) + connections - 1) / connections
@@ -87,7 +89,8 @@ func (i *Inspector) watchList(ctx context.Context, layout *store.Layout, keys []
 	return i.watchBySlot(ctx, layout, batchesBySlot(keys, size, oneSlot.SlotOf), room, g)
 }
 
-// watchBatches opens a connection for each batch and server. oneSlot is a rejection of a batch's hash slots, or nil.
+// watchBatches opens a connection for each batch and server. oneSlot is not nil if a server has rejected a batch
+// because its keys are in several hash slots.
 func (i *Inspector) watchBatches(
 	ctx context.Context, layout *store.Layout, batches [][]string, g *judge.Guard,
 ) (l *watchedList, oneSlot *store.OneSlotError) {
@@ -112,7 +115,7 @@ func (i *Inspector) watchBatches(
 	opener := watchOpener{inspector: i}
 	var opening sync.WaitGroup
 	for n, server := range layout.Servers {
-		opening.Go(func() { opener.open(ctx, server, requests[n], enterState(g, &l.mu, server.Describe().Name)) })
+		opening.Go(func() { opener.open(ctx, server, requests[n], stateRecorder(g, &l.mu, server.Describe().Name)) })
 	}
 	opening.Wait()
 	for _, r := range slices.Concat(requests...) {
@@ -139,12 +142,12 @@ func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.S
 	return nil
 }
 
-// holdsBack reports whether a plan has to wait for another confirmation, since another batch was written, of its own
-// guard or of one that is joined with it.
+// holdsBack reports whether a plan has to wait for another confirmation, because another batch was written. That
+// batch may belong to the plan's own guard, or to a guard that is confirmed together with it.
 func (gs *guards) holdsBack(ctx context.Context, p judge.Plan) bool {
 	isStopped := false
 	for _, g := range p.Guard.Joined() {
-		if gs.of(g).list.isStopped(ctx, g) { // it asks the rest too, so that one question names all changes
+		if gs.of(g).list.isStopped(ctx, g) { // no early return, so that one prompt can name all changes
 			isStopped = true
 		}
 	}
@@ -201,7 +204,7 @@ func (l *watchedList) admit(ctx context.Context, p judge.Plan) (watchedAt map[st
 	return b.admitted, judge.ChangeNone
 }
 
-// verdict is what the checks so far have against a plan.
+// verdict returns the change, found by the checks so far, that stops a plan, or [judge.ChangeNone].
 func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
 	round := l.beginRound(ctx, p.Guard)
 	switch b := l.batchOf[p.ID.Key]; {

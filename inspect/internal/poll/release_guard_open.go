@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// keysAtOnce is how many keys a server is asked to watch concurrently. It serves all connections in turn,
-	// so with more each reply would take as long as the whole list, and time out.
+	// keysAtOnce is how many keys a server is asked to watch concurrently. A server serves all connections in turn,
+	// so with more keys each reply would take as long as the whole list, and time out.
 	keysAtOnce = 2000
 	// watchRetries is how often a watch is tried again after a transient failure, on a server that has
 	// accepted another one. Any other server may be down, and gets one retry.
@@ -44,25 +44,28 @@ func (o *watchOpener) open(ctx context.Context, server store.Server, requests []
 		if !accepted {
 			return o.hasQuorum() && staysHung(ctx, server)
 		}
-		// A full proxy lets new connections wait, and the application's would wait through each retry.
+		// A full proxy queues new connections. Each retry would keep the application's connections waiting too.
 		return evidence.FailureOf(timeout).Unsent && !o.inspector.guards.hasShare(server.Describe().Name)
 	}
 	openWatches(ctx, requests, skipsRetry, report)
-	o.inspector.noteResult(ctx, server, requests[0].err)
+	o.inspector.recordResult(ctx, server, requests[0].err)
 	if !slices.ContainsFunc(requests, func(r *watchRequest) bool { return r.err != nil }) {
 		o.complete.Add(1)
 	}
 }
 
-// hasQuorum reports whether so many independent nodes watch the keys that any new holder must write to one of them.
+// hasQuorum reports whether a quorum of Redlock nodes watches the keys. Any new holder must then write to one of
+// them.
 func (o *watchOpener) hasQuorum() bool {
 	quorum := o.inspector.quorum
 	return quorum > 1 && o.complete.Load() >= int64(quorum)
 }
 
-// openWatches opens the connections to one server, and calls report for each key. It gives up at the first
-// failure that retries do not end, so that a server that is down costs two timeouts however long the list is.
-// It costs one if skipsRetry says so after the first. That is told whether the server has accepted another watch.
+// openWatches opens the connections to one server, and calls report for each key. It gives up at the first failure
+// that retries do not cure, so a server that is down costs two timeouts however long the list is.
+//
+// After a timeout, skipsRetry may decide to give up at once. Its argument accepted says that the server has accepted
+// another watch.
 func openWatches(
 	ctx context.Context, requests []*watchRequest, skipsRetry func(timeout error, accepted bool) bool,
 	report stateReport,
@@ -72,7 +75,7 @@ func openWatches(
 		longest = max(longest, len(r.keys))
 	}
 	accepted := false
-	var givenUp *judge.WatchState // that of all remaining requests
+	var givenUp *judge.WatchState // once set, the state of all remaining requests
 	for group := range slices.Chunk(requests, max(1, keysAtOnce/longest)) {
 		isTried := givenUp == nil
 		if isTried && openTogether(group) {
@@ -111,7 +114,7 @@ func openTogether(requests []*watchRequest) (anyAccepted bool) {
 	return slices.ContainsFunc(requests, func(r *watchRequest) bool { return r.err == nil })
 }
 
-// retry follows a transient failure. accepted says that the server has accepted another watch.
+// retry opens the watch again after a transient failure. accepted says that the server has accepted another watch.
 func (r *watchRequest) retry(ctx context.Context, accepted bool) judge.WatchState {
 	retries := 1
 	first := r.err

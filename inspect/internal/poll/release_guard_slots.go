@@ -35,6 +35,6 @@ func (i *Inspector) watchBySlot(
 	for _, batch := range batches[:room] {
 		l.batchOf[batch[0]].alone = len(batch) == 1
 	}
-	enterNoConnection(layout, slices.Concat(batches[room:]...), g)
+	recordNoConnection(layout, slices.Concat(batches[room:]...), g)
 	return l
 }

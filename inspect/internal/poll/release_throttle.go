@@ -25,15 +25,15 @@ const (
 // throttle bounds the load that concurrent calls of Execute put on the servers.
 type throttle struct {
 	slots chan struct{} // one for each plan that is being sent
-	// A read either masks all values or none.
+	// Rereads are batched in two groups, since one read masks either all values or none.
 	plain, masked store.Batcher[string, reread]
 	lookups       store.Batcher[struct{}, bool]
-	lookedUp      time.Time // when the last of those ended; only their batches use it
-	failingOver   bool      // its result; likewise
+	lookedUp      time.Time // when the last lookup ended; used only inside lookups.Do
+	failingOver   bool      // the result of that lookup; likewise
 
-	mu     sync.Mutex
-	active int              // calls of Execute
-	links  map[string]*link // by server name; dropped after the last call, so that old failures decide nothing
+	mu      sync.Mutex
+	active  int                     // calls of Execute
+	servers map[string]*serverState // by server name; dropped after the last call, so that old failures decide nothing
 }
 
 // reread is the result of reading the locks of several plans again.
@@ -42,14 +42,14 @@ type reread struct {
 	canceled bool
 }
 
-// link is what concurrent releases share about one server.
-type link struct {
+// serverState is what concurrent releases share about one server.
+type serverState struct {
 	reads store.Batcher[string, *store.Report]
 
 	// The rest is guarded by the throttle's mutex.
-	firstFailure time.Time         // of those since the last reply; zero if there are none
-	unresponsive *evidence.Failure // the latest, once they have lasted for unresponsiveAfter
-	probing      bool              // a release is in flight although the server is unresponsive
+	firstFailure time.Time         // the first failure since the last reply, or zero
+	unresponsive *evidence.Failure // the latest failure, once failures have lasted for unresponsiveAfter
+	isRetrying   bool              // a release is in flight although the server is unresponsive
 }
 
 // enter counts a call of Execute until leave is called.
@@ -58,14 +58,14 @@ func (t *throttle) enter() (leave func()) {
 	defer t.mu.Unlock()
 	t.active++
 	if t.active == 1 {
-		t.links = make(map[string]*link)
+		t.servers = make(map[string]*serverState)
 	}
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.active--
 		if t.active == 0 {
-			t.links = nil
+			t.servers = nil
 		}
 	}
 }
@@ -81,21 +81,21 @@ func (t *throttle) inSlot(ctx context.Context, do func()) {
 	do()
 }
 
-func (t *throttle) link(server store.Server) *link {
+func (t *throttle) stateOf(server store.Server) *serverState {
 	name := "" // a program's own Server type need not be comparable
 	if server != nil {
 		name = server.Describe().Name
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.links[name] == nil {
-		t.links[name] = new(link)
+	if t.servers[name] == nil {
+		t.servers[name] = new(serverState)
 	}
-	return t.links[name]
+	return t.servers[name]
 }
 
 // record stores the result of a request. An error reply shows that the server is responsive.
-func (t *throttle) record(l *link, err error, now time.Time) {
+func (t *throttle) record(state *serverState, err error, now time.Time) {
 	var f *evidence.Failure
 	if err != nil {
 		f = evidence.FailureOf(err)
@@ -104,40 +104,40 @@ func (t *throttle) record(l *link, err error, now time.Time) {
 	defer t.mu.Unlock()
 	switch {
 	case f == nil || f.Cause != evidence.Unreachable && f.Cause != evidence.TimedOut:
-		l.firstFailure = time.Time{}
-		l.unresponsive = nil
-	case l.firstFailure.IsZero():
-		l.firstFailure = now
-	case now.Sub(l.firstFailure) >= unresponsiveAfter:
-		l.unresponsive = f
+		state.firstFailure = time.Time{}
+		state.unresponsive = nil
+	case state.firstFailure.IsZero():
+		state.firstFailure = now
+	case now.Sub(state.firstFailure) >= unresponsiveAfter:
+		state.unresponsive = f
 	}
 }
 
 // admit decides whether a release is sent. An unresponsive server gets one at a time, which shows
 // when it is back. The others fail at once: each would hold a slot until its timeout.
-func (t *throttle) admit(l *link) (done func(), err error) {
+func (t *throttle) admit(state *serverState) (done func(), err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
-	case l.unresponsive == nil:
+	case state.unresponsive == nil:
 		return func() {}, nil
-	case l.probing:
+	case state.isRetrying:
 		return nil, &evidence.Failure{
-			Cause:  l.unresponsive.Cause,
+			Cause:  state.unresponsive.Cause,
 			Text:   "not sent, since the node has stopped responding",
 			Unsent: true,
 		}
 	}
-	l.probing = true
+	state.isRetrying = true
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		l.probing = false
+		state.isRetrying = false
 	}, nil
 }
 
-// worthResending reports whether a release never left, and concurrent ones may be the cause: they
-// open connections at once, which can time out on a busy machine.
+// worthResending reports whether a release failed before it was sent, while others were running. Concurrent releases
+// open their connections at once, which can time out on a busy machine.
 func (t *throttle) worthResending(err error) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -149,14 +149,15 @@ func (t *throttle) skipUnresponsive(in *inspection) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, m := range in.members {
-		if l := t.links[m.server.Describe().Name]; l != nil && l.unresponsive != nil {
-			in.failed(m, l.unresponsive, in.inspector.now())
+		if state := t.servers[m.server.Describe().Name]; state != nil && state.unresponsive != nil {
+			in.failed(m, state.unresponsive, in.inspector.now())
 		}
 	}
 }
 
-// lookUp asks whether a failover is in progress, and then finds the primaries and owners of slots, so
-// that one that ends in between shows as a new address. A large release does so a few times a second.
+// lookUp asks whether a failover is in progress, and then finds the primaries and the owners of slots. In this order,
+// a failover that ends between the two steps shows as a new address. Concurrent releases share a lookup for
+// lookupShared.
 func (i *Inspector) lookUp(ctx context.Context) (failingOver bool) {
 	t := &i.throttle
 	if ctx.Err() != nil {
@@ -177,16 +178,16 @@ func (i *Inspector) lookUp(ctx context.Context) (failingOver bool) {
 	return failingOver
 }
 
-// send is [act] for a release, which an unresponsive server may be spared.
+// send sends one step of a release, unless the server is unresponsive and already has one in flight.
 func (i *Inspector) send(ctx context.Context, server store.Server, a evidence.Action) (dialect.Effect, error) {
-	l := i.throttle.link(server)
-	done, err := i.throttle.admit(l)
+	state := i.throttle.stateOf(server)
+	done, err := i.throttle.admit(state)
 	if err != nil {
 		return 0, err
 	}
 	defer done()
-	effect, err := act(ctx, server, a)
-	i.throttle.record(l, err, i.now())
+	effect, err := sendAction(ctx, server, a)
+	i.throttle.record(state, err, i.now())
 	return effect, err
 }
 
@@ -200,12 +201,13 @@ func (i *Inspector) startRead(ctx context.Context, server store.Server, key stri
 	if server == nil {
 		return func() (*evidence.Sample, *evidence.Facts, error) { return nil, nil, errNoSuchNode }
 	}
-	l := i.throttle.link(server)
-	report := l.reads.Start(key, func(keys []string) *store.Report {
-		// Answered has a timeout retried once, so that one late reply does not end the checks of many locks.
+	state := i.throttle.stateOf(server)
+	report := state.reads.Start(key, func(keys []string) *store.Report {
+		// With Answered the store retries once after a timeout, so one late reply does not end the checks of many
+		// locks.
 		r := server.Look(ctx, store.Request{About: firstQuestions(nil, keys), Answered: len(keys) > 1})
-		i.throttle.record(l, r.Err, i.now())
-		i.noteResult(ctx, server, r.Err)
+		i.throttle.record(state, r.Err, i.now())
+		i.recordResult(ctx, server, r.Err)
 		return &r
 	})
 	return func() (*evidence.Sample, *evidence.Facts, error) {

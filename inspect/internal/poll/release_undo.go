@@ -37,7 +37,7 @@ func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.R
 	if u.Outcome == judge.OutPutBack && i.failedOver(ctx, u.Nodes) {
 		u.FailingOver()
 	}
-	i.note(&u.Result, u.Finish(i.now()))
+	i.reportToWatch(&u.Result, u.Finish(i.now()))
 	return u.Result
 }
 
@@ -54,7 +54,7 @@ func (i *Inspector) failedOver(ctx context.Context, nodes []judge.NodeOutcome) b
 func (i *Inspector) putBack(ctx context.Context, u *judge.Undoing) {
 	i.eachStep(u.Plan, func(n int, server store.Server) {
 		if u.Writes(n) {
-			effect, err := act(ctx, server, u.Action(n, i.now()))
+			effect, err := sendAction(ctx, server, u.Action(n, i.now()))
 			u.Sent(n, effect, err)
 		}
 	})
@@ -63,7 +63,7 @@ func (i *Inspector) putBack(ctx context.Context, u *judge.Undoing) {
 	}
 	i.eachStep(u.Plan, func(n int, server store.Server) {
 		if a, needed := u.TakeBack(n, i.now()); needed {
-			effect, err := act(ctx, server, a)
+			effect, err := sendAction(ctx, server, a)
 			u.TookBack(n, effect, err)
 		}
 	})

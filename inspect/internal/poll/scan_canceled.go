@@ -9,10 +9,10 @@ import (
 	"dlock/inspect/store"
 )
 
-// partialScan is a cursor that has the names which a canceled request had found.
+// partialScan is a scan cursor that still has the names which a canceled request had found.
 type partialScan interface{ Found() []string }
 
-// lookBeyondCancel is a look with Config.ReadAfterCancel.
+// lookBeyondCancel is a Look whose scan ends with ctx, but whose reads go on for up to Config.ReadAfterCancel.
 func (in *inspection) lookBeyondCancel(ctx context.Context) (judge.Snapshot, error) {
 	in.scanContext = ctx
 	reading, cancel := context.WithCancel(context.WithoutCancel(ctx))

@@ -10,11 +10,11 @@ import (
 	"dlock/inspect/judge"
 )
 
-// A search finds locks under names that no glob foretold. Their groups are then followed like a glob: a
-// server that cannot report all writes reports those under the groups' prefixes, and their possible
-// locks are listed too.
+// A search beyond the globs finds locks under other names. The prefix of each such lock's group is then followed,
+// that is, treated like a glob. Its possible locks are listed too, and a server that cannot report all writes is
+// asked to report those under the prefix.
 
-// maxFollowed bounds those prefixes, since the server compares each written key with all of them.
+// maxFollowed bounds the followed prefixes, since the server compares each written key with all of them.
 const maxFollowed = 64
 
 // searches reports whether the scan goes beyond the fixed prefixes of the globs.
@@ -22,8 +22,8 @@ func (in *inspection) searches() bool {
 	return in.layout.Store == dialect.Redis && (in.inspector.config.Discover || slices.Contains(in.match, "*"))
 }
 
-// sought reports whether a key is listed even if it is only a possible lock.
-func (in *inspection) sought(key string) bool {
+// listsIfPossible reports whether a key is listed even if it is only a possible lock.
+func (in *inspection) listsIfPossible(key string) bool {
 	if !in.inspector.config.Discover || in.purpose == forGet {
 		return true
 	}
@@ -73,7 +73,7 @@ func (in *inspection) follow(key string) {
 	}
 }
 
-// followEarlier follows the groups of earlier runs, the busiest first. They take at most half of the room.
+// followEarlier follows the groups that earlier runs have saved, the busiest first, up to half of maxFollowed.
 func (in *inspection) followEarlier() {
 	if !in.searches() {
 		return
@@ -86,9 +86,9 @@ func (in *inspection) followEarlier() {
 	}
 }
 
-// takeChanges queues the locks for which the record of holds has new evidence. A trace may know a lock that
-// the scan has yet to reach.
-func (w *watch) takeChanges() {
+// queueHoldChanges queues for classification the locks about which the log of holds has new evidence. That includes
+// locks which a trace has seen and the scan has yet to reach.
+func (w *watch) queueHoldChanges() {
 	keys, patterns := w.history.Holds.Changes()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -98,7 +98,7 @@ func (w *watch) takeChanges() {
 		}
 	}
 	if w.inspector.config.ForReader {
-		w.takeTracedReleases()
+		w.queueTracedReleases()
 	}
 	if len(patterns) == 0 {
 		return

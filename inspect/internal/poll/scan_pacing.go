@@ -13,8 +13,9 @@ import (
 // firstScanFactor multiplies the budget of the first scan.
 const firstScanFactor = 12
 
-// search adds the next part of the scan to a job, and the work that a Refresh has requested.
-func (w *watch) search(m *member, j *job) {
+// addScan adds the next part of the scan to a job, limited to a quarter of the interval and to the budget's share of
+// the server's time. It also adds the work that a Refresh has requested.
+func (w *watch) addScan(m *member, j *job) {
 	if m.rematch {
 		m.scanned = store.Progress{}
 		m.rematch = false
@@ -53,8 +54,9 @@ func (w *watch) search(m *member, j *job) {
 	}
 }
 
-// hasUngroupedKey reports whether a key exists and has no group. For any other key the scan matters: it finds the names
-// that resemble a missing one, and the other locks of a group, which can show a leak.
+// hasUngroupedKey reports whether a key is held and belongs to no group, so that the scan can add little about it.
+// For a missing key the scan finds similar names. For a key in a group it finds the group's other locks, which can
+// show a leak.
 func hasUngroupedKey(s *judge.Snapshot, key string) bool {
 	if key == "" {
 		return false
@@ -67,7 +69,8 @@ func hasUngroupedKey(s *judge.Snapshot, key string) bool {
 	return pattern == key && slices.ContainsFunc(s.Locks, isHeld)
 }
 
-// orWithoutTTL extends a selection of keys, which may be nil, by those whose next holder only a read can show.
+// orWithoutTTL extends a selection of keys, which may be nil, by the keys without a TTL. Only a read of its value
+// shows that such a key has a new holder.
 func orWithoutTTL(selects func(*knownKey) bool) func(*knownKey) bool {
 	return func(k *knownKey) bool {
 		lacksTTL := slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Never })

@@ -6,8 +6,9 @@ import (
 	"dlock/inspect/judge"
 )
 
-// discovery records how soon a Watch finds new locks. The slowest reachable node decides.
-func (in *inspection) discovery(p *judge.Progress) {
+// addScanStatus adds to p how far the first scan has come, and how soon a Watch finds new locks. The slowest
+// reachable node decides.
+func (in *inspection) addScanStatus(p *judge.Progress) {
 	now := in.inspector.now()
 	recent := 2 * in.inspector.currentInterval()
 	asked := 0
@@ -30,7 +31,7 @@ func (in *inspection) discovery(p *judge.Progress) {
 			lockNamesPercent = min(lockNamesPercent, s.LockNamesPercent)
 		}
 		p.Untracked = cmp.Or(p.Untracked, s.Untracked)
-		// Only a scan that began after tracking did finds what was written before.
+		// Tracking reports only later writes, so no key is missed only if the last scan began after tracking did.
 		gapless := s.Untracked == "" && !s.Tracked.IsZero() && !s.Tracked.After(s.Began)
 		if s.Untracked != "" && s.Every > recent {
 			p.Misses = max(p.Misses, s.Every)

@@ -36,7 +36,8 @@ type migration struct {
 	asOf time.Time
 }
 
-// slotCheck is the query that follows a member's scan, and its reply.
+// slotCheck asks a shard, after its scan, which of its slots have moved. departed is the reply, and nil after an
+// error.
 type slotCheck struct {
 	slots    []int
 	departed map[int]string
@@ -49,7 +50,7 @@ func (in *inspection) newSlotCheck(m *member, now time.Time) *slotCheck {
 		return !exact
 	}
 	if _, ok := m.server.(shard); !ok || !in.layout.Sharded() || !slices.ContainsFunc(in.match, isPattern) {
-		return nil // keys that are given in full are followed by redirections
+		return nil // a key that is named in full needs no scan, and its reads follow redirections
 	}
 	check := new(slotCheck)
 	for slot, move := range in.migrations {
@@ -68,7 +69,7 @@ func (in *inspection) newSlotCheck(m *member, now time.Time) *slotCheck {
 	return check
 }
 
-func (in *inspection) takeSlotCheck(m *member, check *slotCheck, now time.Time) {
+func (in *inspection) applySlotCheck(m *member, check *slotCheck, now time.Time) {
 	began := m.scanned.Began
 	if in.purpose == forStream {
 		began = m.feedBegan
@@ -105,7 +106,7 @@ func (in *inspection) expectSlot(slot int, to string, now, asOf time.Time) {
 	in.migrations[slot] = migration{to, now, asOf}
 }
 
-// compareSlots notes the slots that have another owner in a newer layout.
+// compareSlots records the slots that have another owner in a newer layout.
 func (in *inspection) compareSlots(newer *store.Layout) {
 	if in.layout == nil || !in.layout.Sharded() {
 		return
@@ -137,15 +138,15 @@ func (in *inspection) rescan(ctx context.Context, scan func([]*member) error) er
 	if !in.layout.Sharded() || !slices.ContainsFunc(in.members, func(m *member) bool { return !m.checked.IsZero() }) {
 		return nil
 	}
-	// This covers a user who may run neither of the commands of a slot check.
 
-	var well []string
+	// A new slot map shows the moved slots even if the user may not run the commands of a slot check.
+	var reachable []string
 	for _, m := range in.members {
 		if m.answers() {
-			well = append(well, m.status.Addr)
+			reachable = append(reachable, m.status.Addr)
 		}
 	}
-	in.inspector.deployment.LookUp(ctx, well)
+	in.inspector.deployment.LookUp(ctx, reachable)
 	known := maps.Clone(in.migrations)
 	in.compareSlots(in.inspector.deployment.Layout())
 	maps.Copy(in.migrations, known) // the servers' own replies are more recent

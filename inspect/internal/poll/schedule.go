@@ -12,29 +12,31 @@ import (
 	"dlock/inspect/store"
 )
 
-// scheduler decides which keys are read and which are classified again. It hides the optimisations for very
-// many locks: a scheduler saves work and never changes a verdict. [fullScheduler] is the simple one, a Watch
-// uses [watchScheduler], and a Stream is its own.
+// scheduler decides which keys are read and which are classified again. It hides the optimisations for very many
+// locks: a scheduler saves work and never changes a verdict. [fullScheduler] is the simple one, a Watch uses
+// [watchScheduler], and a Stream uses [stream].
 type scheduler interface {
 	// next returns a job for each member, for the poll that begins.
 	next(now time.Time) []job
 	// idle may launch more jobs between two polls.
 	idle(context.Context)
-	// defers reports whether a member that already has this many keys to confirm gets the others later.
+	// defers reports whether confirm leaves further keys for later, once it has the given number for a member.
 	defers(m *member, keys int) bool
 
-	// sampled is called when a voter's sample of a key has replaced the previous one, reported when all
-	// samples of a report are stored, and changed when a key has changed in another way.
+	// sampled is called when a voter's sample of a key has replaced the previous one.
 	sampled(k *knownKey, from *member, voter int, before evidence.Sample)
+	// reported is called when all samples of a report are stored.
 	reported(*member, *store.Report)
+	// changed is called when a key needs classifying for another reason than a new sample.
 	changed(*knownKey)
 	// unclassified yields the keys that may have changed since the last snapshot.
 	unclassified(yield func(*knownKey) bool)
 
-	// due lists the keys to classify for a snapshot. classified is called with each ruling and the key's
-	// previous lock. finish completes and sorts the snapshot's locks, and drops the ended keys.
+	// due lists the keys to classify for a snapshot.
 	due(*draft) []*knownKey
+	// classified is called with each ruling and the key's previous lock.
 	classified(k *knownKey, before *judge.Lock, r judge.Ruling)
+	// finish completes and sorts the snapshot's locks, and drops the ended keys.
 	finish(*draft)
 }
 

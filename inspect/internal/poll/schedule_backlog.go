@@ -15,8 +15,8 @@ import (
 // sample from before the outage does not count.
 type backlog struct {
 	owed []*knownKey // picked by the rotation while the node was busy
-	// behind is set after an outage or too long a backlog, until all keys are reread; owed then has the
-	// remaining ones.
+	// behind is set after an outage, or when owed has grown too long. All keys must then be reread, and owed has
+	// those that remain.
 	behind bool
 }
 
@@ -55,8 +55,8 @@ func (m *member) nextChunk() []*knownKey {
 // reported updates a node's backlog after a reply: the first one since an outage, or that for the last
 // chunk. The caller holds t.mu.
 func (t *watchScheduler) reported(m *member, r *store.Report) {
-	t.noteWritten(m, r.Written)
-	t.noteFoundByWrite(r.Written)
+	t.scheduleWritten(m, r.Written)
+	t.markFoundByWrite(r.Written)
 	t.wakeRecords(m, r)
 	if m.backlog.behind && len(m.backlog.owed) > 0 {
 		if !m.answers() {

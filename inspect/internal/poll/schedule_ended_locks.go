@@ -10,9 +10,9 @@ import (
 // millisecond per poll.
 const lingerMost = 500
 
-// retire drops ended locks. The same keys are acquired again and again, and in a large keyspace a scan
-// needs many polls to find one. There the newest ended keys stay in each poll, as long as the table is
-// small. A key on the screen always stays, since its row says that the lock is free.
+// retire drops the keys of ended locks, with two exceptions. A key on the screen stays, since its row says that the
+// lock is free. And where a scan takes many polls, the newest ended keys stay as long as the table is small: the same
+// keys are often acquired again, and the scan would find them late.
 func (t *watchScheduler) retire(over []string) {
 	t.lingering = slices.DeleteFunc(t.lingering, func(k *knownKey) bool {
 		k.schedule.retired = !k.dropped && k.track == nil

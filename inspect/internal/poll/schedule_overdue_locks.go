@@ -8,7 +8,7 @@ import (
 	"dlock/inspect/judge"
 )
 
-// droppedFor is how long a snapshot reports that locks were dropped, and how often an event does.
+// droppedFor is how long snapshots report that locks were dropped. It is also the least time between two such events.
 const droppedFor = time.Minute
 
 const (
@@ -31,8 +31,8 @@ func overdue(l *judge.Lock, now time.Time) bool {
 	return l.State == judge.Held && lockcache.Overdue(l, now)
 }
 
-// droppable spares the locks that were there from the start or were seen renewed: their number
-// does not grow with the churn, and they would lose their age.
+// droppable reports whether an overdue lock may be dropped without a read. Locks that the first scan found, or that
+// were seen renewed, are kept: their number does not grow with the churn, and they would lose their age.
 func (t *watchScheduler) droppable(k *knownKey, now time.Time) bool {
 	if k.dropped || k.lock == nil {
 		return false
@@ -43,7 +43,7 @@ func (t *watchScheduler) droppable(k *knownKey, now time.Time) bool {
 	return k.lock.Renewals == 0 && overdue(k.lock, now)
 }
 
-func (t *watchScheduler) noteOverdue(k *knownKey) {
+func (t *watchScheduler) queueIfOverdue(k *knownKey) {
 	if t.rotation.on && t.droppable(k, t.overdue.now) {
 		t.rotation.prioritise(k)
 		t.overdue.keys = append(t.overdue.keys, k)
@@ -82,8 +82,8 @@ func (t *watchScheduler) dropOverdue(p *draft) {
 	}
 }
 
-// countTombstones shortens Config.Tombstone while very many ended locks are listed. Under heavy
-// churn they would take most of the memory and of the budget for reads.
+// countTombstones counts the ended locks that are still listed, and shortens Config.Tombstone while there are very
+// many. Under heavy churn they would take most of the memory and of the budget for reads.
 func (t *watchScheduler) countTombstones(before, after *judge.Lock) {
 	if before != nil && before.State == judge.Expired {
 		t.ended--

@@ -24,15 +24,16 @@ func (m *member) keysPerPoll(interval time.Duration, budget float64) int {
 	return max(minKeysPerPoll, int(min(share/p.rotated, interval/4/p.wall)))
 }
 
-// keyFloor is the least server time charged for a key, since round trip minus latency is an estimate.
+// keyFloor is the least server time charged for a key. That time is estimated as the round trip minus the network's
+// latency, which can come out too low.
 const keyFloor = time.Microsecond
 
 // pace is the measured cost of reading one key on a server.
 type pace struct {
-	wall    time.Duration // elapsed time for a key that is read in turns
+	wall    time.Duration // elapsed time for a key that is read in rotation
 	rotated time.Duration // server time for such a key
 	visible time.Duration // server time for a key that every poll reads
-	keys    int           // how many of those there were
+	keys    int           // how many keys every poll reads
 }
 
 // learn updates the pace from a poll. A slow machine or network can only inflate the measured server

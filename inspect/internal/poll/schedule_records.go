@@ -8,8 +8,9 @@ import (
 	"dlock/inspect/store"
 )
 
-// Keys that seem to be records raise no alarm, and there may be thousands. Without a screen they rest: a Watch reads one
-// only when a server reports a write, when a scan no longer finds it, before it expires, and once in restFor.
+// Some keys seem to be an application's records and not locks. They raise no alarm, and there may be thousands.
+// Without a screen such a key rests, that is, polls leave it out. It is read only when a server reports a write, when
+// a scan no longer finds it, before it expires, and once in restFor.
 
 // restFor bounds how late a new value or TTL is seen on a server that does not report writes.
 const restFor = 15 * time.Minute
@@ -45,7 +46,7 @@ func restTurn(key string, at time.Time) int64 {
 	return (at.Unix() + int64(store.Scatter(key))) / int64(restFor.Seconds())
 }
 
-// withoutResting does not change keys, which the members' jobs may share.
+// withoutResting returns the keys that do not rest. It does not change the slice, which the members' jobs may share.
 func (t *watchScheduler) withoutResting(keys []*knownKey, now time.Time, interval time.Duration) []*knownKey {
 	if !t.hasRestingKeys() {
 		return keys
@@ -75,7 +76,7 @@ func (t *watchScheduler) wakeRecords(m *member, r *store.Report) {
 	}
 }
 
-// wake takes a key that may be nil.
+// wake has a resting record read soon. k may be nil.
 func (t *watchScheduler) wake(k *knownKey) {
 	if k != nil && k.lock != nil && k.lock.SeemsRecord() {
 		k.schedule.mayHaveChanged = true
@@ -83,7 +84,7 @@ func (t *watchScheduler) wake(k *knownKey) {
 	}
 }
 
-// voterSet has a bit for each of the first voters. Any further ones are never in it.
+// voterSet has a bit for each of the first eight voters. Any further ones are never in it.
 type voterSet uint8
 
 func (s *voterSet) add(voter int) {

@@ -12,13 +12,13 @@ import (
 
 // rotation is the round-robin order in which a Watch reads its locks when there are too many for one poll.
 type rotation struct {
-	on     bool        // there are too many at present
+	on     bool        // there are too many locks for one poll at present
 	pass   []*knownKey // the keys of the current pass, oldest sample first
 	next   int
 	began  time.Time   // when the pass began
 	oldest time.Time   // the time of the oldest sample
 	front  []*knownKey // read before those of the pass
-	// written are read in the next poll, whatever the budget: see [watchScheduler.noteWritten].
+	// written are read in the next poll, whatever the budget: see [watchScheduler.scheduleWritten].
 	written []*knownKey
 }
 
@@ -30,10 +30,10 @@ func (r *rotation) prioritise(k *knownKey) {
 	}
 }
 
-// noteWritten schedules the keys that a member has reported as written, unless the same poll has read them.
+// scheduleWritten schedules the keys that a member has reported as written, unless the same poll has read them.
 // Otherwise short locks would be found faster than the rotation sees them end, and pile up. The budget for
 // notifications includes these reads.
-func (t *watchScheduler) noteWritten(m *member, names []string) {
+func (t *watchScheduler) scheduleWritten(m *member, names []string) {
 	for _, name := range names {
 		if k := t.known[name]; k != nil && t.rotation.on {
 			one, _ := k.sample(t.place(m, name))
@@ -61,7 +61,7 @@ func (t *watchScheduler) rotate(now time.Time, interval time.Duration) []job {
 	all := sync.OnceValue(func() [][]*knownKey { return t.shares(t.allKeys()) })
 	jobs := make([]job, len(t.members))
 	for n, m := range t.members {
-		// The other half of the budget is for the rotation.
+		// The scan gets half of the budget, and the rotation the other half.
 		jobs[n] = job{keys: keys[n], companionsDue: t.companionsDue, budget: t.inspector.config.ScanBudget / 2}
 		switch {
 		case m.waits(now):
@@ -155,7 +155,7 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 		if t.rests(k, now, interval) { // since the pass began
 			continue
 		}
-		r.oldest = t.askedAt(k)
+		r.oldest = t.oldestSampleAt(k)
 		if !r.oldest.Before(r.began) {
 			continue
 		}
@@ -168,7 +168,7 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 }
 
 // byAge lists the keys that do not rest, oldest sample first. The keys of one round trip keep the order in which they
-// were found, which is their order in memory: among many keys, cache misses dominate the cost of a poll.
+// were found. That is their order in memory, and among many keys CPU cache misses dominate the cost of a poll.
 func (t *watchScheduler) byAge(now time.Time, interval time.Duration) []*knownKey {
 	type aged struct {
 		key *knownKey
@@ -177,7 +177,7 @@ func (t *watchScheduler) byAge(now time.Time, interval time.Duration) []*knownKe
 	all := make([]aged, 0, len(t.known))
 	for _, k := range t.known {
 		if !t.rests(k, now, interval) {
-			all = append(all, aged{k, t.askedAt(k).UnixNano() + int64(k.rank)})
+			all = append(all, aged{k, t.oldestSampleAt(k).UnixNano() + int64(k.rank)})
 		}
 	}
 	slices.SortFunc(all, func(a, b aged) int { return cmp.Compare(a.at, b.at) })
@@ -188,9 +188,9 @@ func (t *watchScheduler) byAge(now time.Time, interval time.Duration) []*knownKe
 	return keys
 }
 
-// askedAt returns the time of a key's oldest sample on a reachable node. A denied read does not count: it
+// oldestSampleAt returns the time of a key's oldest sample on a reachable node. A denied read does not count: it
 // is retried rarely on purpose.
-func (t *watchScheduler) askedAt(k *knownKey) time.Time {
+func (t *watchScheduler) oldestSampleAt(k *knownKey) time.Time {
 	var oldest time.Time
 	_, voters := t.voters(k.key)
 	for n, m := range voters {

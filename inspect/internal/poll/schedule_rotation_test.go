@@ -23,7 +23,7 @@ func crew(servers, locks int) (*watchScheduler, []string) {
 	return s, keys
 }
 
-// reportKeys has each member say that it has some keys.
+// reportKeys applies a report from each member that has the given keys.
 func reportKeys(s *watchScheduler, now time.Time, keys []string) {
 	for n := range s.members {
 		var r store.Report
@@ -95,8 +95,7 @@ func TestRotationAsksAboutAll(t *testing.T) {
 	}
 }
 
-// The slower a server, the fewer it is asked about; that it seems slow once is
-// not believed.
+// A slower server is queried for fewer keys. One slow reply does not lower that number much.
 func TestRotationKeepsToTheBudget(t *testing.T) {
 	s, _ := crew(3, maxKeysEachPoll+6000)
 	slow := store.Spending{Keys: 1000, Wall: 50 * time.Millisecond, Server: 20 * time.Millisecond}
@@ -131,8 +130,8 @@ func TestRotationKeepsToTheBudget(t *testing.T) {
 	}
 }
 
-// A server that was away is asked about everything before its word counts again,
-// and one that was busy is not left out.
+// All keys are reread on a server that was down before its samples count again. A server that was busy gets the keys
+// that it missed.
 func TestRotationCatchesUp(t *testing.T) {
 	s, _ := crew(3, maxKeysEachPoll+1000)
 	m := s.members[2]

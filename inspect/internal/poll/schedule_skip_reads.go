@@ -27,7 +27,8 @@ const (
 	slowReply = 250 * time.Millisecond
 )
 
-// inBackground reports whether no user is looking at a key. A screen can show any of a few keys at once.
+// inBackground reports whether no user is looking at a key. With a screen and only a few keys, none is in the
+// background, since the user can scroll to any of them at once.
 func (t *watchScheduler) inBackground(k *knownKey) bool {
 	if t.hasScreen && len(t.known) <= visibleUsual {
 		return false
@@ -35,8 +36,8 @@ func (t *watchScheduler) inBackground(k *knownKey) bool {
 	return !t.inForeground(k) && !t.related.hides(k.key) && len(t.related.parts[k.key]) == 0
 }
 
-// inForeground reports whether a key is visible. Without a screen, the first locks of the list count as
-// visible only while they may show something that their TTL does not.
+// inForeground reports whether a key is read in full in this poll. With a screen, the visible keys are. Without one,
+// the first locks of the list are, but only while they need more than their TTL, as when they have waiters.
 func (t *watchScheduler) inForeground(k *knownKey) bool {
 	if k.schedule.seen != t.polls {
 		return false
@@ -77,8 +78,8 @@ func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Dur
 	return !t.mustReadBy(k, now.Add(interval)) && !slices.ContainsFunc(k.samples, mayChange)
 }
 
-// pollPeriod is the time between two polls, which exceeds the interval on a slow link. Only a read shortly before
-// the end of a TTL tells an expiry from a release.
+// pollPeriod is the time between two polls, which exceeds the interval on a slow link. It decides how early a lock is
+// read before its TTL ends, since only such a read tells an expiry from a release.
 func (t *watchScheduler) pollPeriod(interval time.Duration) time.Duration {
 	period := interval
 	for _, m := range t.members {
@@ -95,8 +96,8 @@ func (t *watchScheduler) mustReadBy(k *knownKey, at time.Time) bool {
 	return k.schedule.at > 0 && k.schedule.ask && k.schedule.due <= at.Sub(t.began)
 }
 
-// maySkip reports whether settled locks may be left out of a poll. Where all servers report writes,
-// that would save nothing.
+// maySkip reports whether settled locks may be left out of a poll. Where all servers report writes, the store already
+// leaves out those reads.
 func (t *watchScheduler) maySkip() bool {
 	isUntracked := func(m *member) bool { return m.answers() && m.scanned.Tracked.IsZero() }
 	isBack := func(m *member) bool { return m.needsAllKeys() && !m.waits(t.inspector.now()) }

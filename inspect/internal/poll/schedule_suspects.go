@@ -6,11 +6,11 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// Waiters that poll show only in a series of idle times, which the rotation is too slow for. So a lock that
-// may block clients is read in each poll while its key is being accessed, and for as long as it is stuck.
+// Clients that retry a lock show only in a series of its idle times, and the rotation reads too seldom for that. So a
+// suspect, a lock that may block clients, is read in each poll while its key is being accessed or it is stuck.
 
-// maxSuspects bounds the locks whose key was just accessed, which every new lock is. Those with
-// likely waiters or an alarm may exceed it, up to maxProvenSuspects.
+// maxSuspects bounds the suspects whose only evidence is a recent access, which every new lock has. Those with likely
+// waiters or an alarm may exceed it, up to maxProvenSuspects.
 const (
 	maxSuspects       = 400
 	maxProvenSuspects = 800
@@ -27,7 +27,7 @@ func (t *watchScheduler) suspicion(k *knownKey) (suspect, proven bool) {
 	return slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Active() }), false
 }
 
-func (t *watchScheduler) noteSuspect(k *knownKey) {
+func (t *watchScheduler) addIfSuspect(k *knownKey) {
 	if !t.rotation.on {
 		return
 	}

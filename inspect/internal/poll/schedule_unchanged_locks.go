@@ -63,11 +63,11 @@ func (t *watchScheduler) reuseFor() time.Duration {
 	return min(shownMost, time.Duration(1+len(t.known)/maxKeysEachPoll)*shownFor)
 }
 
-// agedWait is how much longer an aged lock may wait for others.
+// agedWait is how long a lock that is due to be rebuilt may wait, so that others are rebuilt with it.
 func (t *watchScheduler) agedWait() time.Duration { return t.reuseFor() / 10 }
 
-// rebuildAged queues the aged locks in one batch, or along with other changes. Each snapshot with a rebuilt
-// lock needs a new list of all locks, which among very many is most of the garbage.
+// rebuildAged queues the unchanged locks that are due for a new classification. It does so in one batch, or along
+// with other changes, because each snapshot with a rebuilt lock allocates a new list of all locks.
 func (t *watchScheduler) rebuildAged(now time.Time) {
 	if len(t.dirty) == 0 && now.Sub(t.agedSince) < t.agedWait() {
 		return
@@ -78,9 +78,9 @@ func (t *watchScheduler) rebuildAged(now time.Time) {
 	t.aged = nil
 }
 
-// takeRepeated applies the unchanged replies to the histories, except for locks that were classified with
-// them.
-func (t *watchScheduler) takeRepeated() {
+// applyRepeated applies the unchanged replies to the locks' histories. It skips a lock that was classified since the
+// reply came, since its history then has the reply.
+func (t *watchScheduler) applyRepeated() {
 	for _, r := range t.repeated {
 		if tr := r.key.track; tr != nil && r.classifications == r.key.schedule.classifications && r.from.answers() {
 			tr.Repeat(r.at, r.ttl, r.asked)

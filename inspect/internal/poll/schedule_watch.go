@@ -33,8 +33,8 @@ type watchScheduler struct {
 	agedSince      time.Time
 	deadlines      deadlines
 	began          time.Time     // when all keys were last classified
-	seen           conditions    // at that time
-	rebuildVisible bool          // in this poll, even if they are unchanged
+	seen           conditions    // the conditions at that time
+	rebuildVisible bool          // this poll classifies the visible locks even if they are unchanged
 	behind         bool          // all keys are to be classified, in a snapshot that follows at once
 	all            bool          // all keys are classified for the current snapshot
 	gone           []*judge.Lock // locks of the last snapshot that the current one replaces or omits
@@ -55,7 +55,7 @@ type keySchedule struct {
 	prioritised     bool          // it is in rotation.front
 	retired         bool          // it is in watchScheduler.lingering
 	late            bool          // it was found after the first scan
-	mayHaveChanged  bool          // since its last sample; see [watchScheduler.wakeRecords]
+	mayHaveChanged  bool          // it is a record that needs a new sample; see [watchScheduler.wakeRecords]
 }
 
 func newWatchScheduler(in *inspection) *watchScheduler {
@@ -107,7 +107,7 @@ func (t *watchScheduler) sampled(k *knownKey, from *member, voter int, before ev
 		t.changed(k)
 	}
 	if k.samples[voter].Active() {
-		t.noteSuspect(k)
+		t.addIfSuspect(k)
 	}
 }
 
@@ -126,8 +126,8 @@ func (t *watchScheduler) unclassified(yield func(*knownKey) bool) {
 	}
 }
 
-// due returns all keys when a node fails or returns. Classifying very many is slow, so the visible ones get
-// a snapshot first, and the others one that follows at once.
+// due returns the keys that have changed or reached their deadline, or all keys when a node fails or returns.
+// Classifying very many is slow, so the visible ones then get a snapshot first, and the others a second one at once.
 func (t *watchScheduler) due(p *draft) []*knownKey {
 	t.overdue.now = p.At
 	seen := t.conditions(p.Interval)
@@ -154,7 +154,7 @@ func (t *watchScheduler) due(p *draft) []*knownKey {
 		return t.fullScheduler.due(p)
 	}
 
-	t.dropOverdue(p) // first, while only replies have marked keys as changed
+	t.dropOverdue(p) // must come first, while a dirty key still means that it has a new sample
 	for len(t.deadlines) > 0 && t.deadlines[0].schedule.due <= p.At.Sub(t.began) {
 		k := heap.Pop(&t.deadlines).(*knownKey)
 		t.mark(k)
@@ -194,8 +194,8 @@ func (t *watchScheduler) classified(k *knownKey, before *judge.Lock, r judge.Rul
 	if r.Disputed {
 		t.rotation.prioritise(k)
 	}
-	t.noteOverdue(k)
-	t.noteSuspect(k)
+	t.queueIfOverdue(k)
+	t.addIfSuspect(k)
 	t.countTombstones(before, r.Lock)
 	t.deadlines.remove(k)
 	if !r.Due.IsZero() {
@@ -206,7 +206,7 @@ func (t *watchScheduler) classified(k *knownKey, before *judge.Lock, r judge.Rul
 }
 
 func (t *watchScheduler) finish(p *draft) {
-	t.takeRepeated()
+	t.applyRepeated()
 	judge.Sort(p.Locks)
 	if !t.all {
 		p.Locks = merge(t.shown, t.gone, p.Locks)
@@ -262,7 +262,7 @@ func merge(before, gone, fresh []*judge.Lock) []*judge.Lock {
 	judge.Sort(gone)
 	for len(gone) > 0 || len(fresh) > 0 {
 		if len(fresh) == 0 || len(gone) > 0 && judge.Compare(gone[0], fresh[0]) <= 0 {
-			// Comparing pointers reads no lock. Most fresh locks take the place of a gone one.
+			// A search by pointer is fast, since it loads no lock. Most fresh locks take the place of a gone one.
 			at := slices.Index(before, gone[0])
 			out = append(out, before[:at]...)
 			before = before[at+1:]

@@ -16,8 +16,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// Classifying only what is new, or what time changes, gives the same locks as classifying
-// all of them each time, and as classifying all of them again in the end.
+// Classifying only the keys that have changed or reached a deadline gives the same locks as classifying all keys, in
+// each snapshot or once at the end.
 func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Now()
@@ -31,7 +31,7 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 		values[0].Take(values[0].Entry(), renewing, values[0].Recognised().Dialect)
 		ends := make(map[string]time.Time)
 		used := make(map[string]*evidence.Trip)
-		// Ends are the same or far apart: what is shown may be a little off.
+		// Expiries are equal or far apart, since a reused lock's expiry may be slightly off.
 		began := now
 		ttl := func(d time.Duration) time.Duration { return d - now.Sub(began)%(100*time.Millisecond) }
 		both := func(do func(s *inspection)) {
@@ -139,8 +139,8 @@ func sameLocks(t *rapid.T, got, want judge.Snapshot) {
 	}
 }
 
-// differ tells in what two locks differ, apart from what is put into words and
-// counted as of the moment when they were classified, and from when that was.
+// differ returns how two locks differ. It ignores the texts and figures that depend on the time of their
+// classification.
 func differ(a, b judge.Lock) string {
 	for _, l := range []*judge.Lock{&a, &b} {
 		l.Idle.Value, l.Copies, l.Findings = 0, slices.Clone(l.Copies), slices.Clone(l.Findings)
@@ -164,8 +164,7 @@ func differ(a, b judge.Lock) string {
 	return ""
 }
 
-// A lock that was handed out does not change any more, and one of which nothing
-// is new is not made again.
+// A lock in an emitted snapshot never changes, and an unchanged lock is not built again.
 func TestLocksThatWereHandedOutStay(t *testing.T) {
 	s, keys := crew(3, 1000)
 	s.compose()
@@ -224,8 +223,7 @@ func TestMerge(t *testing.T) {
 	})
 }
 
-// When nodes fall, the next snapshot has the locks on screen as they are now,
-// also among so many that classifying all takes long, and all others follow at once.
+// When nodes fail among very many locks, the next snapshot updates the visible locks. All others follow at once.
 func TestFallenNodesAreToldFirst(t *testing.T) {
 	const locks = maxKeysEachPoll + 1000
 	s, keys := crew(3, locks)
@@ -233,7 +231,7 @@ func TestFallenNodesAreToldFirst(t *testing.T) {
 	s.inspector.SetVisible(visible)
 	showTo(s, func(judge.Snapshot) {})
 	for _, m := range s.members[1:] {
-		s.become(m, judge.NodeDown, "no answer", time.Now())
+		s.setState(m, judge.NodeDown, "no answer", time.Now())
 	}
 	var got []judge.Snapshot
 	showTo(s, func(snap judge.Snapshot) { got = append(got, snap) })

@@ -28,14 +28,14 @@ func (in *inspection) compose() draft {
 		p.Scan = in.progress()
 	}
 	if in.purpose == forWatch {
-		in.discovery(&p.Scan)
+		in.addScanStatus(&p.Scan)
 	}
 	p.Target.DB = in.layout.DB
 	p.Target.Databases = in.databases()
 	for _, m := range in.members {
 		m.master = in.masterOf(m)
 	}
-	in.sweep()
+	in.dropMissingCompanions()
 	maps.DeleteFunc(in.doubts, func(k *knownKey, _ doubt) bool { return k.dropped })
 
 	if in.purpose != forStream {
@@ -50,7 +50,7 @@ func (in *inspection) compose() draft {
 	}
 
 	nodes := in.addNodes(&p)
-	if in.purpose != forStream { // which rescans at its end
+	if in.purpose != forStream { // a Stream does this once, after its rescans
 		in.showMigrations(&p.Snapshot)
 	}
 	in.scheduler.finish(&p)
@@ -76,16 +76,16 @@ func (in *inspection) classifyDue(p *draft) {
 	work := in.scheduler.due(p)
 	p.Locks = make([]*judge.Lock, 0, len(work))
 	in.history.ManyKeys = len(in.known) > manyKeys
-	if in.purpose == forLook || in.purpose == forWatch { // the others never have a whole group
+	if in.purpose == forLook || in.purpose == forWatch { // a Get or a Stream never has all keys of a group
 		in.countLongLived(work, p.Scan.Chosen)
 	}
 	in.history.Begin(p.At, p.Interval)
 	for _, k := range work {
 		before := k.lock
-		// A part is dropped with its lock. It may have been listed, so the scheduler still needs a ruling.
+		// A part of a lock is dropped with that lock. It may have had a row, so the scheduler still needs a ruling.
 		var r judge.Ruling
 		if !k.dropped {
-			r = in.rule(p, k)
+			r = in.classify(p, k)
 		}
 		if r.Lock != nil {
 			r.Lock = in.withOrigin(p.Scan, r.Lock, before)
@@ -99,8 +99,8 @@ func (in *inspection) classifyDue(p *draft) {
 	}
 }
 
-// rule classifies a key. The ruling's Lock is nil if the key is not to be listed.
-func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
+// classify returns the ruling on a key. The ruling's Lock is nil if the key is not to be listed.
+func (in *inspection) classify(p *draft, k *knownKey) judge.Ruling {
 	id := judge.ID{DB: in.layout.DB, Key: k.key}
 	named := in.purpose == forGet
 	in.keyCounts.remove(k)

@@ -13,7 +13,7 @@ import (
 // read all locks for each snapshot.
 type nodeLocks struct{ table lockcache.Table[lockSpan] }
 
-// lockSpan is what those findings need of a lock that lacks no vote.
+// lockSpan is what the findings about nodes need to know of a lock that has all its votes.
 type lockSpan struct {
 	ttl   time.Duration   // LongestWork, or alwaysPicked
 	since evidence.Moment // 0 if the lock is gone or its age is unknown
@@ -62,7 +62,7 @@ func (n *nodeLocks) pick(locks []*judge.Lock, servers []judge.ServerFacts) (pick
 				longest = span.ttl
 			}
 		}
-		// Those that are always picked are not among these, so none counts twice for the margin.
+		// best is never a lock that is always picked, so no lock that lacks a vote is counted twice.
 		if best >= 0 {
 			picked = append(picked, locks[best])
 		}

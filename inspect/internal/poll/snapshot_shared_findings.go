@@ -7,13 +7,14 @@ import (
 )
 
 // sharedFindings deduplicates equal flags and findings, to save memory. Very many locks of about the same age all
-// become stuck, with the same few texts.
+// setState stuck, with the same few texts.
 type sharedFindings struct {
 	flags    []judge.Flag
-	findings map[judge.Finding][]judge.Finding // by the first
+	findings map[judge.Finding][]judge.Finding // by their first finding
 }
 
-// share must be called before the lock is in a snapshot.
+// share replaces a lock's flags and findings with equal slices that other locks use. It must be called before the
+// lock is in a snapshot.
 func (r *sharedFindings) share(l *judge.Lock) {
 	if len(l.Flags) > 0 {
 		if !slices.Equal(l.Flags, r.flags) {

@@ -49,14 +49,14 @@ type stream struct {
 	once  *store.NameSet
 	out   *emitter
 	feeds map[*member]store.Feed // of the reachable nodes
-	order []*knownKey            // of this round
+	order []*knownKey            // the keys of this round, in the order found
 	plain bool                   // this round has only TTLs and values, and is not sorted
 	later map[string]string      // deferred keys; a companion maps to its lock's key
 	cut   bool                   // a key was left out because of maxDeferred
 	// partial has, by address, why a node's locks were incomplete in an earlier batch.
-	partial map[string]string
-	snap    judge.Snapshot
-	beside  relatedKeys // the companions of all rounds, if the Stream replaces a Look
+	partial    map[string]string
+	snap       judge.Snapshot
+	allRelated relatedKeys // the companions of all rounds, if the Stream replaces a Look
 }
 
 func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, error) {
@@ -76,7 +76,7 @@ func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, e
 
 	f := &stream{
 		fullScheduler: fullScheduler{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed),
-		later: make(map[string]string), partial: make(map[string]string), beside: newRelatedKeys(),
+		later: make(map[string]string), partial: make(map[string]string), allRelated: newRelatedKeys(),
 	}
 	in.scheduler = f
 	in.allocators = newKeyAllocators()
@@ -99,10 +99,10 @@ func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, e
 	if err == nil {
 		err = f.emitDeferred(ctx)
 	}
-	if f.beside.count > 0 {
-		f.snap.Companions = make(map[string][]evidence.Companion, len(f.beside.companions))
-		for lock := range f.beside.companions {
-			f.snap.Companions[lock] = f.beside.companionsOf(lock)
+	if f.allRelated.count > 0 {
+		f.snap.Companions = make(map[string][]evidence.Companion, len(f.allRelated.companions))
+		for lock := range f.allRelated.companions {
+			f.snap.Companions[lock] = f.allRelated.companionsOf(lock)
 		}
 	}
 	return f.snap, err
@@ -186,7 +186,7 @@ func (f *stream) reported(_ *member, r *store.Report) {
 			f.keep(one.Key, one.Of)
 		}
 		if f.inspector.config.LookMost > 0 && one.Role != dialect.RolePart && one.Role != dialect.RoleMarker {
-			f.beside.note(one.Companion, time.Time{})
+			f.allRelated.storeCompanion(one.Companion, time.Time{})
 		}
 	}
 	r.Companions = nil
@@ -223,7 +223,7 @@ func (f *stream) emitRound() error {
 	}
 	f.snap = snap
 	f.snap.Locks = nil
-	// That finding would count the locks of this round only.
+	// The finding about a bare quorum would count the locks of this round only.
 	f.snap.Findings = slices.DeleteFunc(snap.Findings, func(f judge.NodeFinding) bool {
 		return f.ID == evidence.FindingBareQuorum
 	})
@@ -263,7 +263,8 @@ func (f *stream) emitDeferred(ctx context.Context) error {
 		f.snap.Complete = f.snap.Complete && snap.Complete
 		var locks []*judge.Lock
 		for _, l := range snap.Locks {
-			// As in a Look, a companion counts as orphaned only after longer than a handover takes.
+			// As in a Look, a companion counts as orphaned only once it has been idle for longer than a handover
+			// takes.
 			left := l.Companion != nil && l.Idle.Known && l.Idle.Value >= judge.OrphanAfter
 			if l.State != judge.Expired || left {
 				locks = append(locks, l)

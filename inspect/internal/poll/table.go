@@ -95,7 +95,7 @@ func (k *knownKey) there() bool {
 	})
 }
 
-// enter makes a key known.
+// enter returns the table's entry for a key, and adds one if there is none. Unlike admit, it ignores maxKeys.
 func (t *table) enter(key string) *knownKey {
 	k, ok := t.known[key]
 	if !ok {
@@ -147,8 +147,8 @@ func (t *table) take(k *knownKey, voter int, one evidence.Sample) {
 	k.over = k.over && one.Presence != evidence.Present
 }
 
-// noteFoundByWrite marks those of the written keys that have not been classified yet.
-func (t *table) noteFoundByWrite(written []string) {
+// markFoundByWrite marks those of the written keys that have not been classified yet.
+func (t *table) markFoundByWrite(written []string) {
 	for _, name := range written {
 		k := t.known[name]
 		if k != nil && k.track == nil {
@@ -157,9 +157,9 @@ func (t *table) noteFoundByWrite(written []string) {
 	}
 }
 
-// recall turns the keys that a member's scan has found into questions. It skips those that the member is
-// known to have: the scheduler has them read.
-func (t *table) recall(m *member, names []string) []store.Question {
+// questionsForFound turns the keys that a member's scan has found into questions. It skips the keys that the member
+// is already known to have, since the scheduler decides when those are read.
+func (t *table) questionsForFound(m *member, names []string) []store.Question {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var out []store.Question // usually few

@@ -20,7 +20,7 @@ type keyCounts struct {
 // counted is a key's 1-based index in keyCounts.patterns, or 0 while it is not counted.
 type counted uint32
 
-// pattern is a key's presence on each voter. A few patterns cover all keys.
+// pattern is a key's presence on each voter. Most keys have the same one, so a key stores only its pattern's index.
 type pattern struct {
 	base int    // the first voter's index in the members
 	as   string // one keyPresence for each voter
@@ -35,7 +35,8 @@ const (
 	elsewhere
 )
 
-// add counts a key by its ballots. base is as [memberList.voters] returns it. An optional key never counts as unreadable.
+// add counts a key by its ballots. base is the index of its first voter among the members. With isOptional, a key
+// that cannot be read counts as present, and not as denied.
 func (c *keyCounts) add(k *knownKey, base int, ballots judge.Ballots, isOptional bool) {
 	all := make([]byte, 0, 8)
 	for _, b := range ballots {

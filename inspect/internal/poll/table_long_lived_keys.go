@@ -42,7 +42,7 @@ func (c *longLivedKeys) remove(k *knownKey) {
 	}
 }
 
-// updateLarge returns the groups that have become large, or no longer are.
+// updateLarge returns the groups that have setState large, or no longer are.
 func (c *longLivedKeys) updateLarge() (changed map[string]bool) {
 	large := make(map[string]bool)
 	for group, size := range c.sizes {
@@ -60,7 +60,8 @@ func (c *longLivedKeys) updateLarge() (changed map[string]bool) {
 	return changed
 }
 
-// countLongLived precedes the classification of some keys, so that no verdict depends on their order.
+// countLongLived updates the counts for the keys in work. It runs before any of them is classified, so that no
+// verdict depends on their order.
 func (in *inspection) countLongLived(work []*knownKey, chosen []string) {
 	isLongLived := func(s evidence.Sample) bool {
 		return s.Presence == evidence.Present && !s.Never && s.Life > judge.LongLivedTTL

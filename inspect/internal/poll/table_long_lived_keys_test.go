@@ -49,7 +49,7 @@ func (s *keyServer) set(format string, count int, ttl time.Duration) (keys []str
 func (s *keyServer) poll(times int) {
 	for range times {
 		s.now = s.now.Add(time.Second)
-		(&watch{inspection: s.inspection}).takeChanges()
+		(&watch{inspection: s.inspection}).queueHoldChanges()
 		j := s.next(s.now)[0]
 		var found []string
 		for key, end := range s.ends {
@@ -58,7 +58,7 @@ func (s *keyServer) poll(times int) {
 			}
 		}
 		asked := keysOf(slices.Concat(j.keys, j.rotated))
-		for _, q := range s.recall(s.members[0], found) {
+		for _, q := range s.questionsForFound(s.members[0], found) {
 			asked = append(asked, q.Key)
 		}
 

@@ -16,7 +16,7 @@ import (
 	"dlock/lockcore"
 )
 
-// populated is what a Watch knows of many locks, each held on all nodes.
+// populated returns the state of a Watch of many locks, each held on all nodes.
 func populated(locks, n int) *watchScheduler {
 	s := schedulerOf(inspectorOf(n, Config{}))
 	own := dialect.Libraries{Own: dialect.Dlocks("lock:", n)}
@@ -43,9 +43,8 @@ func populated(locks, n int) *watchScheduler {
 	return s
 }
 
-// BenchmarkMemory tells how many bytes a lock on five nodes takes in a Watch:
-// what the nodes replied, with what is remembered of it, and with its row in the
-// snapshot.
+// BenchmarkMemory measures the bytes that a lock on five nodes takes in a Watch: its samples alone, with its history,
+// and with its row in the snapshot.
 func BenchmarkMemory(b *testing.B) {
 	const locks = 100_000
 	heap := func() float64 {
@@ -69,8 +68,8 @@ func BenchmarkMemory(b *testing.B) {
 	}
 }
 
-// BenchmarkOutage is what happens when one of five nodes falls silent or comes
-// back: the snapshot with the locks on screen, and the one with all classified again.
+// BenchmarkOutage measures the two snapshots after one of five nodes fails or returns: the first with the visible
+// locks, and the second with all locks classified again.
 func BenchmarkOutage(b *testing.B) {
 	s := populated(100_000, 5)
 	s.compose()
@@ -81,7 +80,7 @@ func BenchmarkOutage(b *testing.B) {
 		if down {
 			state = judge.NodeDown
 		}
-		s.become(s.members[4], state, "no answer", time.Now())
+		s.setState(s.members[4], state, "no answer", time.Now())
 		start, first := time.Now(), time.Duration(0)
 		showTo(s, func(judge.Snapshot) {
 			if first == 0 {

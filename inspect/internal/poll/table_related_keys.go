@@ -25,7 +25,7 @@ type relatedKeys struct {
 	companions map[string][]companionSeen // by lock
 	count      int
 	parts      map[string][]string      // by lock, the names of its other keys, sorted
-	partOf     map[string]string        // the reverse
+	partOf     map[string]string        // by part, its lock
 	orphans    map[string]*judge.Orphan // companions whose lock was not known when they were found
 	cutoff     time.Time                // companions last seen before this have been removed
 }
@@ -59,7 +59,7 @@ func (t *table) addRelated(sights []evidence.Sighting, now time.Time) {
 		case dialect.RoleMarker:
 			continue
 		}
-		if f.note(one.Companion, now) {
+		if f.storeCompanion(one.Companion, now) {
 			t.mark(t.known[one.Of])
 		}
 		_, listed := t.known[one.Key]
@@ -71,8 +71,8 @@ func (t *table) addRelated(sights []evidence.Sighting, now time.Time) {
 	}
 }
 
-// note stores a companion, and reports whether it is new or has changed its type.
-func (f *relatedKeys) note(one evidence.Companion, now time.Time) bool {
+// storeCompanion stores a companion, and reports whether it is new or has changed its type.
+func (f *relatedKeys) storeCompanion(one evidence.Companion, now time.Time) bool {
 	list := f.companions[one.Of]
 	at := slices.IndexFunc(list, func(c companionSeen) bool { return c.Key == one.Key })
 	switch {
@@ -106,9 +106,9 @@ func (t *table) addPart(lock, key string) {
 	}
 }
 
-// expect prepares a Get, which does not scan. It returns the keys to read: the given ones, the parts of
-// locks with several keys, and the lock of each key that is named like a companion.
-func (t *table) expect(live *inspection, keys []string) []string {
+// keysForGet returns the keys that a Get reads, since it does not scan: the given ones, the parts of locks with
+// several keys, and the lock of each key that is named like a companion.
+func (t *table) keysForGet(live *inspection, keys []string) []string {
 	asked := slices.Clone(keys)
 	if t.layout.Libraries == nil {
 		return asked
@@ -139,8 +139,8 @@ func (t *table) expect(live *inspection, keys []string) []string {
 	return asked
 }
 
-// sweep removes the companions that no node's last full scan has found.
-func (t *table) sweep() {
+// dropMissingCompanions removes the companions that no node's last full scan has found.
+func (t *table) dropMissingCompanions() {
 	f := &t.related
 	var cutoff time.Time
 	for _, m := range t.members {
@@ -189,8 +189,8 @@ func (f *relatedKeys) companionsOf(lock string) []evidence.Companion {
 // between.
 const partsAhead = 8
 
-// findParts probes the given locks for more parts than their library has by default. Clients configure that
-// number, a Get does not scan, and a release that leaves most parts in place frees nothing.
+// findParts searches for more parts of the given locks than their library has by default. Clients can configure that
+// number, and a Get has no scan that would find the others. A release that leaves most parts in place frees nothing.
 func (in *inspection) findParts(ctx context.Context, locks []string) {
 	for ctx.Err() == nil {
 		ahead := make(map[string][]string)

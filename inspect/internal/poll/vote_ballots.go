@@ -76,15 +76,15 @@ func (r *memberList) masterOf(m *member) string {
 	return ""
 }
 
-// outdated reports whether a sample predates the node's return from its last outage (m.back), and so says
-// nothing about the present. A permission error stays valid.
+// outdated reports whether a sample predates the node's return from its last outage, and so says nothing about the
+// present. A permission error stays valid.
 func (m *member) outdated(one evidence.Sample) bool {
 	return one.Presence != evidence.Forbidden && one.Sent().Before(m.back)
 }
 
-// awaitsFirstReplies reports whether a new lock cannot be classified yet, because a node has not been
-// queried for it: a reachable one, or one that is still connecting unless the lock has a quorum without it.
-// That node's next job includes the key.
+// awaitsFirstReplies reports whether a new lock cannot be classified yet, because some node has not read it. The lock
+// always waits for a reachable node. It waits for a node that is connecting or late only if it has no quorum without
+// that node. The node's next job includes the key.
 func (in *inspection) awaitsFirstReplies(k *knownKey, ballots judge.Ballots) bool {
 	if k.track != nil {
 		return false

@@ -8,20 +8,24 @@ import (
 	"dlock/inspect/judge"
 )
 
-// Nodes are read at different times, so a lock that is acquired or released meanwhile seems to lack votes. If all nodes
-// give the same votes again, in reads that began after the first ones had ended, those votes did exist together.
+// Nodes are read at different times, so a lock that is acquired or released meanwhile seems to lack votes. The votes
+// are known to have existed together only if all nodes give them again, in reads that began after the first reads had
+// ended.
+//
+// A Look rereads until that is so. A Watch has no time for that, and may lack the votes of a late node. Instead it
+// keeps the lock's last verdict, until the token with the most votes is found on the same nodes again.
 //
 // A Look rereads until that is so. A Watch has no time for that, and may lack the votes of a late node. It keeps the
 // lock's last verdict instead, until its leading token is found on the same nodes again.
 
-// mostChanges is how often the votes may change before a Watch reports them all the same. Package judge then
-// takes the lock for a hot one, unless some token has stayed.
+// mostChanges is how often the votes may change before a Watch stops postponing its verdict. Package judge then
+// concludes that the lock changes hands all the time, unless some token has stayed.
 const mostChanges = 4
 
-// doubt is what is known of votes that may be from different holds.
+// doubt records a key's disagreeing votes, which may have been read during different holds.
 type doubt struct {
 	votes       string    // as encoded by [judge.Ballots]
-	changes     int       // of those
+	changes     int       // how often the votes have changed
 	readBy      time.Time // when the first reads with these votes had all ended
 	postponedAt time.Time // zero unless a snapshot has kept the last verdict because of these votes
 }
@@ -44,23 +48,24 @@ func (d doubt) with(ballots judge.Ballots, votes string) doubt {
 	return d
 }
 
-// hasLasted reports whether the nodes that reply were read again after at least recheckPause.
+// hasLasted reports whether each reachable node was read again, at least recheckPause after these votes were first
+// seen.
 func (d doubt) hasLasted(ballots judge.Ballots) bool {
 	return !slices.ContainsFunc(ballots, func(b *judge.Ballot) bool {
 		return b.Answers && (!b.Sampled || b.Sample.Sent().Sub(d.readBy) < recheckPause)
 	})
 }
 
-// noteVotes takes the ballots of a key on which the nodes disagree.
-func (in *inspection) noteVotes(k *knownKey, ballots judge.Ballots) {
+// recordDoubt remembers the votes of a key on which the nodes disagree, for the next polls of a Watch.
+func (in *inspection) recordDoubt(k *knownKey, ballots judge.Ballots) {
 	if in.purpose == forWatch {
 		k.track.NoteQuorum(ballots, in.inspector.quorum)
 		in.doubts[k] = in.doubts[k].with(ballots, ballots.Leading(in.inspector.quorum))
 	}
 }
 
-// postpones reports whether a key keeps its last verdict in this snapshot. Votes that leave nothing to report count
-// at once, and so does the loss of a node.
+// postpones reports whether a key keeps its last verdict in this snapshot, because it may just be changing hands. A
+// verdict is not postponed if no vote is lacking, or if the cause is the loss of a node.
 func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Time) bool {
 	if in.purpose != forWatch || in.inspector.quorum < 2 {
 		return false
@@ -71,7 +76,7 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 		return false
 	}
 
-	in.noteVotes(k, ballots)
+	in.recordDoubt(k, ballots)
 	d := in.doubts[k]
 	_, voters := in.voters(k.key)
 	isUndecided := ballots.State(in.inspector.quorum) == judge.Unknown
@@ -94,8 +99,8 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 	return false
 }
 
-// awaits reports whether a voter's next sample is needed. Each voter gets one more request after a postponement: among
-// very many locks, that may not include the key.
+// awaits reports whether the verdict has to wait for a voter's next sample. After a postponement it waits for only
+// one more request to each voter, even if that request leaves out the key, as it may among very many locks.
 func (d doubt) awaits(m *member, b *judge.Ballot) bool {
 	isDenied := b.Sample.Presence == evidence.Forbidden // such a key is rarely tried again
 	isReadAgain := b.Sampled && !b.Sample.Sent().Before(d.readBy)
@@ -110,11 +115,12 @@ func (d doubt) awaits(m *member, b *judge.Ballot) bool {
 	return !hasHadRequest
 }
 
-// keepVerdict is the ruling on a key that must be read again first.
+// keepVerdict returns a ruling that repeats the key's last verdict, and queues the key for another classification.
 func (in *inspection) keepVerdict(p *draft, k *knownKey) judge.Ruling {
 	in.mark(k)
 	if k.lock == nil {
-		if p.Scan.Passes <= 1 { // later it has only just been written, and a healthy system often has such a key
+		// After the first scan such a key has only just been written, which is usual on a healthy system.
+		if p.Scan.Passes <= 1 {
 			p.Scan.Pending++
 			in.leaders.NotePending(k.key)
 		}
@@ -123,6 +129,6 @@ func (in *inspection) keepVerdict(p *draft, k *knownKey) judge.Ruling {
 	if overdue(k.lock, p.At) {
 		in.keyCounts.remove(k)
 	}
-	kept := *k.lock // the scheduler may change a ruling's lock, and the last snapshot has this one
+	kept := *k.lock // a copy, since the scheduler may change it and the last snapshot has the original
 	return judge.Ruling{Lock: &kept, Disputed: true}
 }

@@ -10,18 +10,19 @@ import (
 	"dlock/inspect/store"
 )
 
-// Nodes are not read at the same instant, so a lock that changes hands between two reads would look split.
-// Up to confirmKeys keys on which the nodes newly disagree are therefore reread confirmRounds times before
-// the disagreement is reported. Outside a Watch, which gets another chance in its next poll, that goes on
-// for up to confirmMost rounds while the disagreement keeps changing. On a slow link one reread is enough for a
-// disagreement that has not changed, since it comes later than a recheck would.
+// Nodes are not read at the same instant, so a lock that changes hands between two reads would look split. Up to
+// confirmKeys keys on which the nodes newly disagree are therefore reread before the disagreement is reported.
+//
+// A Watch rereads them confirmRounds times, since it gets another chance in its next poll. Other calls go on for up
+// to confirmMost rounds while the disagreement keeps changing. On a slow link one reread is enough for an unchanged
+// disagreement, since the round trip takes longer than recheckPause.
 const (
 	confirmRounds = 2
 	confirmMost   = 20
 	confirmKeys   = 1000
 )
 
-// confirm reads keys that were found on one node from the others, and rereads those on which the nodes
+// confirm reads each key that one node has found on the other nodes too, and rereads the keys on which the nodes
 // newly disagree. With plain it reads only TTLs and values.
 func (in *inspection) confirm(ctx context.Context, plain bool) {
 	rounds := confirmRounds
@@ -72,9 +73,11 @@ func (in *inspection) hasTimeToConfirm(began time.Time) bool {
 	return in.purpose != forWatch || in.inspector.now().Sub(began) < time.Second
 }
 
-// needConfirming returns the keys for confirm: by member, those that it lacks a sample of, and those to reread
-// everywhere. A key with a missing sample is not disputed yet. before records each disagreement; with
-// onlyChanged, only those that differ from the recorded one count.
+// needConfirming returns the keys that confirm is to read. missing has, for each member, the keys that it has no
+// sample of. disputed has the keys that all members have read, and disagree on.
+//
+// Each disagreement is recorded in before. With onlyChanged, a key is returned only if its votes differ from the
+// recorded ones.
 func (in *inspection) needConfirming(
 	before map[*knownKey]doubt, onlyChanged bool,
 ) (missing [][]*knownKey, disputed []*knownKey) {
@@ -118,7 +121,7 @@ func (in *inspection) needConfirming(
 			isConfirmed := isUnchanged && (onlyChanged || before[k].hasLasted(ballots))
 			if k.track.Dispute() != what && !isConfirmed {
 				disputed = append(disputed, k)
-				in.noteVotes(k, ballots)
+				in.recordDoubt(k, ballots)
 			}
 			before[k] = before[k].with(ballots, what)
 		}
@@ -153,10 +156,10 @@ func (in *inspection) rereadStale(ctx context.Context) {
 }
 
 const (
-	// recheckPause is longer than the holds of a hot lock. The reads of confirm follow
+	// recheckPause is longer than the holds of a lock that changes hands all the time. The reads of confirm follow
 	// each other within a round trip, and so often fall into the same hold.
 	recheckPause = 100 * time.Millisecond
-	// recheckRounds bounds the reads of a lock that no token holds at any of them.
+	// recheckRounds bounds the rereads of a lock for which no token has a quorum at any read.
 	recheckRounds = 3
 	// streamRechecks bounds the pauses of a Stream, which may have thousands of pages.
 	streamRechecks = 30
@@ -184,8 +187,8 @@ func (in *inspection) recheck(ctx context.Context, before map[*knownKey]doubt, b
 	}
 }
 
-// unconfirmed lists the disputed keys with a token that was read only once, or that have only just lost votes.
-// After the first round, a key that some token holds has been read often enough.
+// unconfirmed lists the disputed keys that have a token which was read only once, or that have only just lost votes.
+// With again, it leaves out the keys for which some token has a quorum.
 func (in *inspection) unconfirmed(before map[*knownKey]doubt, again bool) []*knownKey {
 	_, disputed := in.needConfirming(before, false)
 	in.mu.Lock()

@@ -110,14 +110,14 @@ func (t *table) applyAllQueued() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, m := range t.members {
-		if !m.busy && m.failures == 0 { // its first reply is compared with the samples from before the outage
+		if !m.busy && m.failures == 0 { // a node that is down keeps its old samples, to compare on its return
 			t.applyQueued(m)
 		}
 	}
 }
 
-// note passes the result of a release or an undo to a running Watch, and adds its event to the next snapshot.
-func (i *Inspector) note(r *judge.Result, e judge.Event) {
+// reportToWatch passes the result of a release or an undo to a running Watch, and adds its event to the next snapshot.
+func (i *Inspector) reportToWatch(r *judge.Result, e judge.Event) {
 	live := i.live.Load()
 	if live == nil {
 		return

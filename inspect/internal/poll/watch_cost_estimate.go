@@ -6,8 +6,9 @@ const screenRows = 30
 // Reads is how often a Watch reads something of an average lock, in reads per poll.
 type Reads struct{ TTL, IdleTime, Companions float64 }
 
-// QuietReads estimates the reads of an old lock that no client touches, among so many locks of one
-// server. It follows the rules of schedule_skip_reads.go. c must have its defaults.
+// QuietReads estimates the reads of an old lock that no client touches, on a server with the given number of locks.
+// tracked says that the server reports writes. It follows the rules of schedule_skip_reads.go. c must have its
+// defaults.
 func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 	inTurn := 1 / float64(companionPolls(locks, c.Interval))
 	background := Reads{TTL: 1, IdleTime: inTurn, Companions: inTurn}

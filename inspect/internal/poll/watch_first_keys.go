@@ -8,7 +8,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// keepNames lets the next Watch of a Redis read the present locks before its scan reaches them.
+// keepNames saves the names of the listed Redis locks when a Watch ends. The next Watch reads them before its scan
+// reaches them.
 func (w *watch) keepNames() {
 	if w.layout.Store != dialect.Redis || len(w.shown) == 0 {
 		return
@@ -24,7 +25,7 @@ func (w *watch) keepNames() {
 	w.inspector.earlier = names
 }
 
-// earlierNames returns what keepNames has kept, as far as it still matches.
+// earlierNames returns those of the names saved by keepNames that still match the globs.
 func (w *watch) earlierNames() []string {
 	w.inspector.mu.Lock()
 	defer w.inspector.mu.Unlock()
@@ -46,7 +47,8 @@ func withNames(sort nameSorter, presumed []string) nameSorter {
 	}
 }
 
-// showFirstKeys polls Config.FirstKeys before the scan, whose first part takes seconds among many locks on a slow link.
+// showFirstKeys reads and shows Config.FirstKeys before the scan begins. Among many locks on a slow link, the scan's
+// first result takes seconds.
 func (w *watch) showFirstKeys(ctx context.Context) {
 	keys := slices.DeleteFunc(slices.Clone(w.inspector.config.FirstKeys), func(key string) bool {
 		return w.layout.Store != dialect.Redis || !dialect.MatchesAny(w.match, key)

@@ -7,8 +7,8 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// takeTracedReleases queues the locks that a trace keeps seeing released. A scan seldom finds one that is held briefly.
-func (w *watch) takeTracedReleases() {
+// queueTracedReleases queues the locks that a trace keeps seeing released. A scan seldom finds one that is held briefly.
+func (w *watch) queueTracedReleases() {
 	releases := w.history.Holds.Recurring(w.inspector.now().Add(-w.history.Tombstone))
 	maps.DeleteFunc(releases, func(key string, _ time.Time) bool { return !w.isLockWithoutValue(key) })
 	for key, at := range releases {

@@ -17,9 +17,9 @@ const (
 // that are not locks, are ignored. It does not block, may be called from any goroutine, and applies from
 // the next poll until the next call. A lock that ends is read for as long as it stays visible.
 //
-// Until the first call a Watch takes it that there is no screen, and sends fewer commands. It reads idle times
-// and companions in one of nine polls, except for locks that have waiters. If a server does not report writes,
-// it also reads a lock that has been held for thirty polls only in every third.
+// Until the first call a Watch assumes that there is no screen, and sends fewer commands. It reads idle times and
+// companions in one of nine polls, except for locks that have waiters. If a server does not report writes, it also
+// reads a lock that has been held for thirty polls only in every third.
 func (i *Inspector) SetVisible(keys []string) {
 	keys = slices.Clone(keys[:min(len(keys), visibleMost)])
 	i.hasScreen.Store(true)
