@@ -88,6 +88,9 @@ type Limit struct {
 	Wall   time.Duration // elapsed time
 	Server time.Duration // estimated server time
 	Names  int           // names found
+	// MayPreview lets a scan that expects very many locks stop once it has enough for a screen. It then sets
+	// Progress.IsPreview, and the caller continues the scan as soon as it has shown those locks.
+	MayPreview bool
 }
 
 // Report is the result of a request.
@@ -136,6 +139,9 @@ type Progress struct {
 	MatchPercent, LockNamesPercent int // see Progress in package judge
 	// MatchBegan is Began for a faster pass that finds only the keys which match Find.Match, without the glob *.
 	MatchBegan time.Time
+
+	// IsPreview says that this step has stopped early, see Limit.MayPreview.
+	IsPreview bool
 
 	Percent   int       // of the pass under way, 0 if not known
 	Tracked   time.Time // since when the server reports written keys, zero if it does not

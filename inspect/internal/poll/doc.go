@@ -29,7 +29,8 @@
 // and a job is one request to a member.
 //
 //   - inspector, config, inspection: the calls, their settings, and the jobs and replies of one call.
-//   - watch: the loop of a Watch. watch_poll_interval.go decides when the next poll begins.
+//   - watch: the loop of a Watch. watch_poll_interval.go decides when the next poll begins, and
+//     watch_first_screen.go what is shown before the first scan has ended.
 //   - scan: the search for new keys. scan_pacing.go sets how much of it one poll may do, and the store
 //     keeps to that limit.
 //   - schedule: which known keys a poll reads and classifies again. schedule_read_pacing.go sets how many.

@@ -37,6 +37,8 @@ func (w *watch) addScan(m *member, j *job) {
 		Budget: j.budget,
 		Limit:  store.Limit{Wall: interval / 4, Server: time.Duration(float64(interval) * share)},
 	}
+	hasFoundNothing := m.scanned.Passes == 0 && m.scanned.Names == 0
+	j.find.Limit.MayPreview = w.inspector.config.ForReader && hasFoundNothing
 	j.find.Interval = interval
 	j.find.OtherDatabases = w.inspector.config.OtherDatabases
 	j.find.SlotsMoved = m.rescanning

@@ -62,6 +62,7 @@ func (w *watch) run(ctx context.Context) error {
 		w.awaitReplies(ctx)
 		w.confirm(ctx, false)
 		w.show(ctx)
+		w.continuePreviews(ctx)
 		w.listen(ctx)
 		w.pause(ctx, start)
 	}

@@ -30,11 +30,13 @@ func (w *watch) pause(ctx context.Context, start time.Time) {
 			return
 		case r := <-w.replies:
 			up := w.up()
+			followsPreview := r.from.scanned.IsPreview
 			w.applyReply(ctx, r)
-			if w.up() != up {
+			if w.up() != up || followsPreview {
 				w.confirm(ctx, false)
 				w.show(ctx)
 			}
+			w.continuePreviews(ctx)
 		case <-w.wake:
 			if notified == nil {
 				notified = time.After(noticeGap)

@@ -30,6 +30,7 @@ func (p *probe) discover(
 			return nil, nil, err
 		}
 		r.Written = p.track(ctx, s, f, retry)
+		s.IsPreview = false
 		s.wantsOnlyLocks = s.Passes == 0 && p.OnlyLockNames != nil && p.OnlyLockNames()
 		s.pacer.allow(p.allowanceOf(s, f))
 		if s.Passes == 0 && p.keyCount() > largeKeyspace {

@@ -29,6 +29,9 @@ func (p *probe) startReaders(ctx context.Context, s *scanState, f *store.Find) {
 	if !s.running || s.pages == 0 {
 		return
 	}
+	if s.IsPreview { // the rest of the poll fetches pages faster than a paced reader would
+		return
+	}
 	job := readerJob{pacer: s.pacer, runID: s.origin.runID, maxIdle: 2*f.Interval + drainGrace}
 	if p.readsAhead(s) && !s.suspendsMainPass() {
 		s.reader.start(ctx, job, s.pass)

@@ -166,7 +166,8 @@ func (p *probe) fetchPages(ctx context.Context, c *cost, s *scanState, limit sto
 			return failure(err)
 		}
 
-		hasEnough := s.givesUp(s.found) || reached(len(s.found), limit.Names)
+		s.IsPreview = limit.MayPreview && p.isWorthPreviewing(s)
+		hasEnough := s.IsPreview || s.givesUp(s.found) || reached(len(s.found), limit.Names)
 		if hasEnough || reached(p.Now().Sub(start), limit.Wall) || reached(s.spent-spentBefore, limit.Server) {
 			break
 		}

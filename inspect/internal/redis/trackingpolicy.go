@@ -52,7 +52,8 @@ func (p *probe) slow(s *scanState, f *store.Find) bool {
 	expected := expectedPassInterval(p.keyCount(), f.Budget)
 	// The time of a single page is mostly that of this machine and the network.
 	measuredSlow := s.pages > 1 && s.Every > f.Interval
-	isSlow := s.running || expected > f.Interval || measuredSlow
+	outlastsPoll := s.running && !s.IsPreview // a preview is continued within its poll
+	isSlow := outlastsPoll || expected > f.Interval || measuredSlow
 	return len(s.patterns) > 0 && isSlow
 }
 

@@ -68,6 +68,26 @@ func (w *watch) showFirstKeys(ctx context.Context) {
 	w.show(ctx)
 }
 
+// continuePreviews completes the first poll of the members whose scan has stopped early for a first screen, see
+// [store.Limit.MayPreview]. It neither pauses nor rereads the shown locks, since that would delay the whole list.
+func (w *watch) continuePreviews(ctx context.Context) {
+	hasLaunched := false
+	for _, m := range w.members {
+		if m.scanned.IsPreview && m.answers() && !m.busy {
+			j := job{budget: w.inspector.config.ScanBudget, facts: true}
+			w.addScan(m, &j)
+			w.launch(ctx, m, j)
+			hasLaunched = true
+		}
+	}
+	if !hasLaunched {
+		return
+	}
+	w.awaitReplies(ctx)
+	w.confirm(ctx, false)
+	w.show(ctx)
+}
+
 // leaderKeys are the stated leaders that each poll must read, since a snapshot without them says that they are missing.
 func (w *watch) leaderKeys() (keys []string) {
 	for _, s := range w.inspector.config.Statements {
