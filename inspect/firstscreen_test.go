@@ -21,10 +21,10 @@ func TestOnlyAReaderOfVeryManyLocksGetsAPreview(t *testing.T) {
 		nodes, locks            int
 		forReader, wantsPreview bool
 	}{
-		"very many locks":       {nodes: 1, locks: 25_000, forReader: true, wantsPreview: true},
-		"many on several nodes": {nodes: 3, locks: 8000, forReader: true, wantsPreview: true},
-		"fewer locks":           {nodes: 1, locks: 10_000, forReader: true},
-		"no reader":             {nodes: 1, locks: 25_000},
+		"very many locks":      {nodes: 1, locks: 36_000, forReader: true, wantsPreview: true},
+		"very many on Redlock": {nodes: 3, locks: 36_000, forReader: true, wantsPreview: true},
+		"fewer on Redlock":     {nodes: 3, locks: 12_000, forReader: true},
+		"no reader":            {nodes: 1, locks: 36_000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			// With this interval only a preview can end the first poll's scan early, and no second poll follows.
@@ -55,7 +55,7 @@ func TestFirstKeysAreShownBeforeAndInAPreview(t *testing.T) {
 	t.Parallel()
 	const key = "lock:order:77"
 	f := newField(t, lab.Process, 1, Config{ForReader: true, FirstKeys: []string{key}, Interval: time.Hour})
-	labtest.Fill(t, f.lab, 25_000)
+	labtest.Fill(t, f.lab, 36_000)
 	w := f.watch()
 	first := w.until("a lock", hasLocks)
 	if len(first.Locks) != 1 {

@@ -1,13 +1,15 @@
 package redis
 
+import "dlock/inspect/evidence"
+
 // Reading a lock takes far longer than finding its name, so a first poll among very many locks takes seconds. A
 // preview stops that poll's scan early, and the user sees its locks while the others are being read.
 
 const (
 	// previewLocks is the least number of locks in a preview. They fill a screen, and are enough for an estimate.
 	previewLocks = 100
-	// manyLocks is the number of locks, on all servers together, above which a preview is worth its round trips.
-	manyLocks = 20_000
+	// manyLocks is the number of locks above which a preview's round trips delay the whole list by under a tenth.
+	manyLocks = 30_000
 )
 
 // isWorthPreviewing reports whether a first pass has found enough locks for a preview, and expects many more.
@@ -17,5 +19,8 @@ func (p *probe) isWorthPreviewing(s *scanState) bool {
 		return false
 	}
 	expected := found * p.expectedKeys(&s.pass) / s.visited
-	return expected*p.of.servers() > manyLocks
+	if p.of.topology == evidence.Cluster {
+		expected *= p.of.servers()
+	}
+	return expected > manyLocks
 }
