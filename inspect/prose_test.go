@@ -24,7 +24,7 @@ var proseAllowed = map[string]int{
 	"inspect/dialect/gocraft.go":                     1,
 	"inspect/dialect/release.go":                     1,
 	"inspect/judge/release_execution.go":             1,
-	"inspect/internal/poll/member.go":                1,
+	"inspect/internal/poll/node_reconnect.go":        1,
 	"inspect/internal/redis/release.go":              1,
 	"inspect/internal/redis/facts_error_counts.go":   1,
 	"inspect/internal/redis/server.go":               1,

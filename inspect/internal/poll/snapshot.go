@@ -28,14 +28,14 @@ func (in *inspection) compose() draft {
 		p.Scan = in.progress()
 	}
 	if in.purpose == forWatch {
-		in.discovery(&p.Scan)
+		in.addScanStatus(&p.Scan)
 	}
 	p.Target.DB = in.layout.DB
 	p.Target.Databases = in.databases()
 	for _, m := range in.members {
 		m.master = in.masterOf(m)
 	}
-	in.sweep()
+	in.dropMissingCompanions()
 	maps.DeleteFunc(in.doubts, func(k *knownKey, _ doubt) bool { return k.dropped })
 
 	if in.purpose != forStream {
@@ -50,7 +50,7 @@ func (in *inspection) compose() draft {
 	}
 
 	nodes := in.addNodes(&p)
-	if in.purpose != forStream { // which rescans at its end
+	if in.purpose != forStream { // a Stream does this once, after its rescans
 		in.showMigrations(&p.Snapshot)
 	}
 	in.scheduler.finish(&p)
@@ -76,16 +76,16 @@ func (in *inspection) classifyDue(p *draft) {
 	work := in.scheduler.due(p)
 	p.Locks = make([]*judge.Lock, 0, len(work))
 	in.history.ManyKeys = len(in.known) > manyKeys
-	if in.purpose == forLook || in.purpose == forWatch { // the others never have a whole group
+	if in.purpose == forLook || in.purpose == forWatch { // a Get or a Stream never has all keys of a group
 		in.countLongLived(work, p.Scan.Chosen)
 	}
 	in.history.Begin(p.At, p.Interval)
 	for _, k := range work {
 		before := k.lock
-		// A part is dropped with its lock. It may have been listed, so the scheduler still needs a ruling.
+		// A part of a lock is dropped with that lock. It may have had a row, so the scheduler still needs a ruling.
 		var r judge.Ruling
 		if !k.dropped {
-			r = in.rule(p, k)
+			r = in.classify(p, k)
 		}
 		if r.Lock != nil {
 			r.Lock = in.withOrigin(p.Scan, r.Lock, before)
@@ -99,8 +99,8 @@ func (in *inspection) classifyDue(p *draft) {
 	}
 }
 
-// rule classifies a key. The ruling's Lock is nil if the key is not to be listed.
-func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
+// classify returns the ruling on a key. The ruling's Lock is nil if the key is not to be listed.
+func (in *inspection) classify(p *draft, k *knownKey) judge.Ruling {
 	id := judge.ID{DB: in.layout.DB, Key: k.key}
 	named := in.purpose == forGet
 	in.keyCounts.remove(k)
@@ -231,45 +231,6 @@ func (in *inspection) addNodes(p *draft) judge.DeploymentFacts {
 		p.Target.Nodes[n].QuarantineEnds = d.Servers[n].Resting(p.At)
 	}
 	return d
-}
-
-func (in *inspection) progress() judge.Progress {
-	p := judge.Progress{Match: in.match, Explicit: in.inspector.config.Explicit, Cut: in.overrun}
-	p.BeyondMatch = in.inspector.config.SampleForms && in.inspector.config.Discover && in.searches()
-	passes := -1
-	for _, m := range in.members {
-		p.Keys = max(p.Keys, int64(m.scanned.Names))
-		if in.layout.Sharded() {
-			p.Others += m.scanned.Others
-			p.Unread += m.scanned.Unread
-			p.Denied += m.scanned.Denied
-			p.MorePossible += m.scanned.MorePossible
-			p.Capped += m.scanned.Capped
-			p.Outside += m.scanned.Outside
-		} else {
-			p.Others = max(p.Others, m.scanned.Others)
-			p.Unread = max(p.Unread, m.scanned.Unread)
-			p.Denied = max(p.Denied, m.scanned.Denied)
-			p.MorePossible = max(p.MorePossible, m.scanned.MorePossible)
-			// Each node leaves out other keys, and a key that one has found is read on all.
-			foundByOthers := max(0, len(in.known)-m.scanned.Names)
-			p.Capped = max(p.Capped, m.scanned.Capped-foundByOthers)
-			p.Outside = max(p.Outside, m.scanned.Outside)
-		}
-		p.Unsurveyed = p.Unsurveyed || m.scanned.Unsurveyed
-		p.Unsampled = p.Unsampled || m.scanned.Unsampled
-		p.SamplesDenied = p.SamplesDenied || m.scanned.SamplesDenied
-		if p.LargestGroup == "" {
-			p.LargestGroup = m.scanned.LargestGroup
-		}
-		p.Cut = p.Cut || m.scanned.Cut
-		isScanned := m.answers() && m.status.State != judge.NodeDenied
-		if isScanned && (passes < 0 || m.scanned.Passes < passes) {
-			passes = m.scanned.Passes
-		}
-	}
-	p.Passes = max(0, passes)
-	return p
 }
 
 // manyKeys is the threshold of [judge.Rules.ManyKeys].

@@ -164,7 +164,8 @@ func (srv *server) fetchPages(ctx context.Context, c *cost, s *scanState, limit 
 			return failure(err)
 		}
 
-		hasEnough := s.givesUp(s.found) || reached(len(s.found), limit.Names)
+		s.IsPreview = limit.MayPreview && srv.isWorthPreviewing(s)
+		hasEnough := s.IsPreview || s.givesUp(s.found) || reached(len(s.found), limit.Names)
 		if hasEnough || reached(srv.Now().Sub(start), limit.Wall) || reached(s.spent-spentBefore, limit.Server) {
 			break
 		}

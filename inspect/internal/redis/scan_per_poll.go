@@ -30,6 +30,7 @@ func (srv *server) discover(
 			return nil, nil, err
 		}
 		r.Written = srv.track(ctx, s, f, retry)
+		s.IsPreview = false
 		s.wantsOnlyLocks = s.Passes == 0 && srv.OnlyLockNames != nil && srv.OnlyLockNames()
 		s.pacer.allow(srv.allowanceOf(s, f))
 		if s.Passes == 0 && srv.keyCount() > largeKeyspace {

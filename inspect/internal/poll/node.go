@@ -1,0 +1,173 @@
+package poll
+
+import (
+	"context"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// member is one server in an inspection.
+type member struct {
+	at     int // its index in inspection.members
+	server store.Server
+	status judge.NodeStatus
+	facts  evidence.Facts
+	// firstLaunched is when its first job began.
+	firstLaunched time.Time
+	// failedOver is when its address last moved to a new primary without an outage, or zero.
+	failedOver time.Time
+	// master names the member that this one replicates, "" if there is none or no quorum is involved.
+	master string
+
+	busy           bool
+	launched       time.Time        // when the last job started
+	questionBuffer []store.Question // the last job's buffer, for reuse
+	scanned        store.Progress
+	pace           pace
+	inbox          map[*knownKey]evidence.Sample // what a concurrent Get has read
+	fresh          bool                          // the user has requested a refresh, so the next poll reads all values
+	notices        store.Notices                 // nil without a subscription
+	unlisten       context.CancelFunc
+	backlog        backlog // only [watchScheduler] reads it
+	checkedPasses  int     // see [watchScheduler.wakeRecords]
+
+	late    bool          // a Watch has stopped waiting for its job
+	jobTime time.Duration // how long its slowest recent job took
+	// knownUnreachable is set in a Get if a running Watch or an earlier request got no reply from the server.
+	knownUnreachable bool
+
+	// These are for a shard. checked is the start of its last scan that was followed by a slot check, and previous
+	// that of the one before. feedBegan is when a Stream began to scan it.
+	checked, previous, feedBegan time.Time
+	unchecked                    bool // the last slot check failed
+	rescanning                   bool // the scan under way is for slots that it has received
+
+	failures    int    // consecutive failed requests
+	rematch     bool   // its scan still uses earlier globs
+	interrupted bool   // its scan may have to start again, as after a failed request
+	refusal     string // the error of a server that is reachable but not serving
+	// eager is set by a refresh while the node is busy: if that request fails, the next has no backoff.
+	eager bool
+	// back is when the node was first queried after an outage, while its keys are still being reread. Older samples
+	// do not count. It is zero at other times.
+	back time.Time
+
+	run      evidence.Facts // the last facts that had a run ID
+	restart  restart
+	survival survival
+	// lost is the longest remaining TTL of its locks at its last restart, unknown before a restart.
+	lost    evidence.Maybe[time.Duration]
+	earlier judge.EarlierLocks
+	// moved is the address of the server that this one replaced, or "", and was is that server's last
+	// state.
+	moved string
+	was   judge.NodeState
+}
+
+// answers reports whether the node's last replies are current.
+func (m *member) answers() bool {
+	switch m.status.State {
+	case judge.NodeUp, judge.NodeReplica:
+		return true
+	case judge.NodeDenied:
+		// It may reject SCAN and still reply about keys.
+		return m.failures == 0
+	default:
+		return false
+	}
+}
+
+// waits reports whether a node is busy or backing off.
+func (m *member) waits(now time.Time) bool {
+	return m.busy || m.failures > 0 && now.Before(m.status.NextTry)
+}
+
+// succeeded updates a member's status from its reply.
+func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
+	st := &m.status
+	f := &m.facts
+	m.failures = 0
+	m.eager = false
+	m.refusal = ""
+	st.Role = f.Role
+	st.Version = f.Version
+	st.ReusesArguments = judge.ReusesScriptArguments(f)
+	st.Eviction = f.Eviction
+	st.EvictedAt = f.EvictedAt
+	st.Errors = f.Errors
+	st.Replicas = f.Replicas
+	st.ReplicaLag = f.Lag
+	st.Primary = f.Master
+	st.Peers = nil
+	if f.Peers != nil {
+		st.Peers = *f.Peers
+	}
+	st.Partial = f.Partial(in.layout.Topology)
+	st.NoMonitor = f.NoMonitor
+	if m.notices != nil {
+		in.history.Notified(st.Name, m.notices.Endings())
+	}
+	if in.purpose == forGet {
+		st.Partial = f.Partial(evidence.Cluster) // a shard redirects the keys of other shards
+	}
+	st.ClockOffset = evidence.Maybe[time.Duration]{}
+	if f.Clock.Known {
+		st.ClockOffset = evidence.Known(f.Clock.Offset())
+	}
+
+	if !r.betweenPolls {
+		m.pace.learn(r.Spent, r.SpentInTurn)
+		st.Commands = r.Commands
+		st.LookTime = r.Wire
+	}
+	st.RTT = r.RTT
+	st.SampledAt = now
+	st.NextTry = time.Time{}
+	st.Denied = r.Denied
+	st.Removed = r.Removed
+	switch {
+	case r.Unlisted != "" && in.purpose != forGet:
+		in.setState(m, judge.NodeDenied, r.Unlisted, now)
+	case f.Role == "replica":
+		in.setState(m, judge.NodeReplica, "", now)
+	default:
+		in.setState(m, judge.NodeUp, "", now)
+	}
+}
+
+// setState sets a node's state, and records the change as an event for the next snapshot. A node's first state causes
+// no event.
+func (in *inspection) setState(m *member, state judge.NodeState, why string, now time.Time) {
+	old := m.status.State
+	since := m.status.Since
+	m.status.Error = why
+	m.status.RepliesLate = false
+	m.status.RejectsLogin = false
+	if state == old {
+		return
+	}
+	m.status.State = state
+	m.status.Since = now
+	if old == judge.NodePending {
+		if m.moved == "" {
+			return
+		}
+		old = m.was // it has replaced another server
+	}
+
+	up := func(x judge.NodeState) bool { return judge.NodeStatus{State: x}.Up() }
+	downOrDenied := func(x judge.NodeState) bool { return x == judge.NodeDown || x == judge.NodeDenied }
+	switch {
+	case up(state) && m.moved != "":
+		in.history.Add(judge.NodeReplaced(m.status.Name, judge.Failover{From: m.moved, To: m.status.Addr}, now))
+		m.moved = ""
+	case up(state) && !up(old):
+		in.history.Add(judge.NodeBack(m.status.Name, "reachable again", !m.facts.Restarted.Before(since), now))
+	case !up(state) && up(old), state != old && downOrDenied(state) && downOrDenied(old):
+		// Clients may be locking on a node that rejects dlock, but not on one that is down.
+		in.history.Add(judge.NodeLost(m.status, now))
+	}
+}

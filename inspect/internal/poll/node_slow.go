@@ -1,0 +1,233 @@
+package poll
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+)
+
+const (
+	// timeoutGrace is added to a server's timeout when a Watch waits for it, so that both a reply and a timeout are
+	// reported in the poll that caused them.
+	timeoutGrace = 50 * time.Millisecond
+	// minLateAfter is longer than the delay from a TCP retransmission or from a server's fork.
+	minLateAfter = 500 * time.Millisecond
+)
+
+// awaitReplies receives replies until no member is busy or ctx ends.
+//
+// A Watch waits for at most the longest timeout, and less for a minority that is far slower than usual. It then marks
+// those members as late. Their jobs go on, and only a timeout makes them down.
+//
+// A timeout applies to one round trip, and a job has several. So a Watch keeps waiting for the members that a quorum
+// needs, as long as they keep replying.
+//
+// A Get waits only briefly for the members that are known to be unreachable.
+func (in *inspection) awaitReplies(ctx context.Context) {
+	began := in.inspector.now()
+	var deadline, late <-chan time.Time
+	if in.purpose == forWatch {
+		deadline = time.After(max(in.inspector.currentInterval()/4, in.longestTimeout()) + timeoutGrace)
+	}
+	for slices.ContainsFunc(in.members, in.awaits) {
+		if late == nil && in.canProceed() {
+			late = time.After(in.lateAfter(in.inspector.now().Sub(began)))
+		}
+		select {
+		case r := <-in.replies:
+			in.applyReply(ctx, r)
+		case <-late:
+			in.markLate()
+		case <-deadline:
+			if more := in.timeLeftForQuorum(); more > 0 {
+				deadline = time.After(more + timeoutGrace)
+				continue
+			}
+			if in.replied() > 0 { // if none has replied, the link may be slow for all
+				in.markLate()
+			}
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// timeLeftForQuorum returns how much longer the busy members can still complete a quorum before their round trips
+// time out. It is zero if too few of them can, or if a quorum has already replied.
+func (in *inspection) timeLeftForQuorum() time.Duration {
+	needed := in.inspector.quorum - in.replied()
+	if in.inspector.quorum < 2 || needed <= 0 {
+		return 0
+	}
+	now := in.inspector.now()
+	var left []time.Duration
+	for _, m := range in.members {
+		if in.awaits(m) && m.timeLeft(now) > 0 {
+			left = append(left, m.timeLeft(now))
+		}
+	}
+	if len(left) < needed {
+		return 0
+	}
+	slices.Sort(left)
+	return left[len(left)-needed]
+}
+
+// timeLeft returns the time until the member's current round trip times out, counted from its last reply.
+func (m *member) timeLeft(now time.Time) time.Duration {
+	d := m.server.Describe()
+	return d.RepliedAt.Add(d.Timeout).Sub(now)
+}
+
+// awaits reports whether a poll waits for a member. A Watch does not wait for one that is down or late, since that
+// would slow every poll.
+func (in *inspection) awaits(m *member) bool {
+	if in.purpose != forWatch {
+		return m.busy && !m.late
+	}
+	return m.busy && m.failures == 0 && !m.late
+}
+
+func (in *inspection) longestTimeout() (longest time.Duration) {
+	for _, m := range in.members {
+		if in.awaits(m) {
+			longest = max(longest, m.server.Describe().Timeout)
+		}
+	}
+	return longest
+}
+
+// canProceed reports whether enough members have replied to classify locks without the busy ones: a quorum, or any
+// one shard of a cluster.
+func (in *inspection) canProceed() bool {
+	isExpected := func(m *member) bool { return m.busy && !m.knownUnreachable }
+	if in.purpose != forWatch && slices.ContainsFunc(in.members, isExpected) {
+		return false
+	}
+	return in.replied() >= max(1, in.inspector.quorum)
+}
+
+func (in *inspection) replied() int {
+	replied := 0
+	for _, m := range in.members {
+		if !m.busy && m.answers() {
+			replied++
+		}
+	}
+	return replied
+}
+
+// lateAfter returns how much longer to wait once enough members have replied. The wait is longer if the link is slow
+// for all members, if a member is always slow, or if the user has raised the timeout. For a member that has never
+// replied only the timeout matters, since it has no samples that could be outdated.
+func (in *inspection) lateAfter(othersTook time.Duration) time.Duration {
+	wait := briefWait(in.longestTimeout())
+	for _, m := range in.members {
+		if in.awaits(m) && m.status.State != judge.NodePending {
+			wait = max(wait, othersTook, m.expectedJobTime()-othersTook)
+		}
+	}
+	return wait
+}
+
+func (in *inspection) markLate() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, m := range in.members {
+		if !in.awaits(m) {
+			continue
+		}
+		m.late = true
+		if m.knownUnreachable {
+			in.failed(m, errStillNoReply, in.inspector.now())
+		} else if m.status.State == judge.NodePending {
+			m.status.Error = "has not replied yet"
+		}
+	}
+}
+
+func (m *member) expectedJobTime() time.Duration { return m.jobTime * 3 / 2 }
+
+// isStalled reports whether a late member has exceeded its timeout. It may be marked as down only much later, because
+// of a retry or a tunnel's login.
+func (m *member) isStalled(now time.Time) bool {
+	if !m.late || m.timeLeft(now) > 0 {
+		return false
+	}
+	return now.Sub(m.launched) > max(m.server.Describe().Timeout, m.expectedJobTime())
+}
+
+// isReplying reports whether a voter's next sample can be expected.
+func (m *member) isReplying(now time.Time) bool {
+	isConnecting := m.status.State == judge.NodePending && m.busy
+	return (m.answers() || isConnecting) && m.master == "" && !m.isStalled(now)
+}
+
+// stallHidesLocks reports whether the members that still reply are too few to show all locks.
+func (in *inspection) stallHidesLocks(now time.Time) bool {
+	replying := 0
+	for _, m := range in.members {
+		if m.answers() && !m.isStalled(now) {
+			replying++
+		}
+	}
+	return in.layout.Sharded() || replying < in.inspector.quorum
+}
+
+func (m *member) recordJobEnd(now time.Time, err error) {
+	m.late = false
+	if err == nil {
+		m.jobTime = max(now.Sub(m.launched), m.jobTime-m.jobTime/16)
+	}
+}
+
+// discountLate ignores the old sample of a late voter, unless another voter's current sample has the same value.
+// Otherwise each lock that has changed hands since would seem to have left a key on the late voter. last is the key's
+// lock in the last snapshot, or nil.
+func discountLate(voters []*member, ballots judge.Ballots, last *judge.Lock) {
+	if len(voters) == 1 {
+		return
+	}
+	for n, m := range voters {
+		if m.late && !isConfirmed(ballots[n], voters, ballots) && !stillLacksHold(ballots[n], ballots, last) {
+			ballots[n].Answers = false
+		}
+	}
+}
+
+// stillLacksHold reports whether a degraded lock still has the same holder, whose token the late voter lacked in its
+// old ballot. A slow reply does not restore the token, so the lock stays degraded until the voter replies or is down.
+func stillLacksHold(old *judge.Ballot, ballots judge.Ballots, last *judge.Lock) bool {
+	if last == nil || last.CopyVerdict() != judge.CopiesDegraded {
+		return false
+	}
+	holder, _ := last.Holder()
+	storesHold := func(b *judge.Ballot) bool {
+		_, isStored := b.Sample.Reading.Holder(holder.Token)
+		return isStored
+	}
+	votes := 0
+	for _, b := range ballots {
+		if b.Answers && storesHold(b) {
+			votes++
+		}
+	}
+	return old.Sampled && !storesHold(old) && votes >= last.Votes.Need
+}
+
+func isConfirmed(old *judge.Ballot, voters []*member, ballots judge.Ballots) bool {
+	if !old.Sampled {
+		return false
+	}
+	for n, b := range ballots {
+		isCurrent := !voters[n].late && b.Answers && b.Sampled
+		if isCurrent && evidence.SameValue(old.Sample, b.Sample) {
+			return true
+		}
+	}
+	return false
+}

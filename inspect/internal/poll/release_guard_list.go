@@ -1,0 +1,286 @@
+package poll
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// A Redis transaction ends all watches of its connection, so a key that shares a connection cannot be released in a
+// transaction of its own. Instead, all batches of a list are checked for writes before the first release. Each batch
+// is checked again just before its own keys are released. A lock is then unwatched only while its batch is being
+// sent.
+
+// beforeFirstRound is the round of a check that precedes any confirmation.
+const beforeFirstRound = -1
+
+// watchedList is the state of a guard of several keys.
+type watchedList struct {
+	batchOf map[string]*watchedBatch // by key
+
+	mu sync.Mutex
+	// addrs has, by name, the address of each node that has lost none of its watches.
+	addrs map[string]string
+	// Each confirmation by the user begins a round, numbered from 0. In the rounds below checked, the whole list has
+	// been checked. In the rounds below stopped, a check has found a write.
+	checked, stopped int
+}
+
+// watchedBatch is consecutive keys of a list, or of one hash slot.
+type watchedBatch struct {
+	watches map[string]store.ListWatch // by node
+	ends    []context.CancelFunc       // close their connections
+	// alone says that the batch is a single key with its own connections.
+	alone   bool
+	written bool
+	// isGivenBack says that its connections were closed to make room on a server.
+	isGivenBack bool
+	// admitted is nil until the batch's last check, after which dlock itself writes its keys. It is then a copy of
+	// watchedList.addrs.
+	admitted map[string]string
+}
+
+func (b *watchedBatch) pending() bool { return !b.written && !b.isGivenBack && b.admitted == nil }
+
+func (b *watchedBatch) close() {
+	for _, end := range b.ends {
+		end()
+	}
+	b.ends = nil
+}
+
+// change returns what a write to the batch means for each of its keys: that key was written, or only may have been.
+func (b *watchedBatch) change() judge.Change {
+	if b.alone {
+		return judge.ChangeWritten
+	}
+	return judge.ChangeInBatch
+}
+
+// listOfEach builds a list from keys that have their own connections, with one batch for each key.
+func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
+	l := &watchedList{batchOf: make(map[string]*watchedBatch), addrs: make(map[string]string)}
+	for at, w := range watches {
+		if l.batchOf[at.Key] == nil {
+			l.batchOf[at.Key] = &watchedBatch{watches: make(map[string]store.ListWatch), alone: true}
+		}
+		l.batchOf[at.Key].watches[at.Node] = w.KeyWatch
+		l.addrs[at.Node] = w.addr
+		l.batchOf[at.Key].ends = append(l.batchOf[at.Key].ends, w.end)
+	}
+	return l
+}
+
+// watchList opens up to [MaxGuarded] connections to each server, or more for a server that needs one for each hash
+// slot, but never more than there is room for. It records the keys' states in g.
+func (i *Inspector) watchList(ctx context.Context, layout *store.Layout, keys []string, room int, g *judge.Guard) *watchedList {
+	connections := min(MaxGuarded, room)
+	size := (len(keys) + connections - 1) / connections
+	l, oneSlot := i.watchBatches(ctx, layout, slices.Collect(slices.Chunk(keys, size)), g)
+	if oneSlot == nil {
+		return l
+	}
+	l.close()
+	return i.watchBySlot(ctx, layout, batchesBySlot(keys, size, oneSlot.SlotOf), room, g)
+}
+
+// watchBatches opens a connection for each batch and server. oneSlot is not nil if a server has rejected a batch
+// because its keys are in several hash slots.
+func (i *Inspector) watchBatches(
+	ctx context.Context, layout *store.Layout, batches [][]string, g *judge.Guard,
+) (l *watchedList, oneSlot *store.OneSlotError) {
+	l = &watchedList{batchOf: make(map[string]*watchedBatch, len(g.Requested)), addrs: make(map[string]string)}
+	requests := make([][]*watchRequest, len(layout.Servers))
+	g.Sharing = make(map[string]int, len(g.Requested))
+	for _, some := range batches {
+		b := &watchedBatch{watches: make(map[string]store.ListWatch)}
+		for _, key := range some {
+			l.batchOf[key] = b
+			g.Sharing[key] = len(some)
+		}
+		for n, server := range layout.Servers {
+			own := slices.DeleteFunc(slices.Clone(some), func(key string) bool { return !stores(layout, n, key) })
+			if len(own) > 0 {
+				open := func() error { return l.watch(ctx, b, server, own) }
+				requests[n] = append(requests[n], &watchRequest{keys: own, open: open})
+			}
+		}
+	}
+
+	opener := watchOpener{inspector: i}
+	var opening sync.WaitGroup
+	for n, server := range layout.Servers {
+		opening.Go(func() { opener.open(ctx, server, requests[n], stateRecorder(g, &l.mu, server.Describe().Name)) })
+	}
+	opening.Wait()
+	for _, r := range slices.Concat(requests...) {
+		if errors.As(r.err, &oneSlot) {
+			break
+		}
+	}
+	return l, oneSlot
+}
+
+func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.Server, keys []string) error {
+	watching, end := context.WithCancel(ctx)
+	w, err := server.(store.KeyWatcher).WatchList(watching, keys)
+	if err != nil {
+		end()
+		return err
+	}
+	name := server.Describe().Name
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	b.watches[name] = w
+	l.addrs[name] = addressOf(server)
+	b.ends = append(b.ends, end)
+	return nil
+}
+
+// holdsBack reports whether a plan has to wait for another confirmation, because another batch was written. That
+// batch may belong to the plan's own guard, or to a guard that is confirmed together with it.
+func (gs *guards) holdsBack(ctx context.Context, p judge.Plan) bool {
+	isStopped := false
+	for _, g := range p.Guard.Joined() {
+		if gs.of(g).list.isStopped(ctx, g) { // no early return, so that one prompt can name all changes
+			isStopped = true
+		}
+	}
+	l := gs.of(p.Guard).list
+	if l == nil {
+		return isStopped
+	}
+	isStopped = l.isStopped(ctx, p.Guard) || isStopped
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	b := l.batchOf[p.ID.Key]
+	return isStopped && (b == nil || b.pending())
+}
+
+// isStopped reports whether a check in the round of g has found a write. The list may be nil.
+func (l *watchedList) isStopped(ctx context.Context, g *judge.Guard) bool {
+	if l == nil {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.beginRound(ctx, g) < l.stopped
+}
+
+// beginRound returns the round of g. Its first call in a round checks the whole list.
+func (l *watchedList) beginRound(ctx context.Context, g *judge.Guard) int {
+	_, round := g.Round()
+	if round >= l.checked {
+		l.checked = round + 1
+		l.check(ctx, round, l.pendingOf(g))
+	}
+	return round
+}
+
+// admit is called just before a plan is sent. It returns the change that stops it, or else the addresses of
+// the nodes that have watched its key until now.
+func (l *watchedList) admit(ctx context.Context, p judge.Plan) (watchedAt map[string]string, change judge.Change) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change = l.verdict(ctx, p)
+	b := l.batchOf[p.ID.Key]
+	if change != judge.ChangeNone || b == nil {
+		return nil, change
+	}
+	if b.pending() {
+		_, round := p.Guard.Round()
+		l.check(ctx, round, []*watchedBatch{b})
+		if b.written {
+			return nil, b.change()
+		}
+		b.admitted = maps.Clone(l.addrs)
+	}
+	return b.admitted, judge.ChangeNone
+}
+
+// verdict returns the change, found by the checks so far, that stops a plan, or [judge.ChangeNone].
+func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
+	round := l.beginRound(ctx, p.Guard)
+	switch b := l.batchOf[p.ID.Key]; {
+	case b != nil && b.written:
+		return b.change()
+	case b != nil && b.admitted != nil: // it is no longer watched, so it must not wait
+	case round < l.stopped:
+		return judge.ChangeHeldBack
+	}
+	return judge.ChangeNone
+}
+
+// changes checks the list before its first confirmation, and returns what all checks have found.
+func (l *watchedList) changes(ctx context.Context, g *judge.Guard) map[string]judge.Change {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.check(ctx, beforeFirstRound, l.pendingOf(g))
+	changes := make(map[string]judge.Change)
+	for key, b := range l.batchOf {
+		lost := 0
+		for node := range b.watches {
+			_, watched := l.addrs[node]
+			if !watched || b.isGivenBack {
+				changes[key] = judge.ChangeUnknown
+				lost++
+			}
+		}
+		if lost == len(b.watches) { // its connections would still count towards the limit
+			b.close()
+		}
+		if b.written {
+			changes[key] = b.change()
+			b.close()
+		}
+	}
+	return changes
+}
+
+// pendingOf returns the batches that are still watched and have a key of g.
+func (l *watchedList) pendingOf(g *judge.Guard) (batches []*watchedBatch) {
+	for at := range g.States {
+		b := l.batchOf[at.Key]
+		if b != nil && b.pending() && !slices.Contains(batches, b) {
+			batches = append(batches, b)
+		}
+	}
+	return batches
+}
+
+// check queries the watches of batches. Each node gets one query at a time: a server runs them in turn anyway,
+// and the last of many would time out. A node that has lost a watch is not queried again, since it may be down.
+func (l *watchedList) check(ctx context.Context, round int, batches []*watchedBatch) {
+	var results sync.Mutex
+	var checking sync.WaitGroup
+	for _, name := range slices.Collect(maps.Keys(l.addrs)) {
+		checking.Go(func() {
+			for _, b := range batches {
+				w := b.watches[name]
+				if w == nil {
+					continue
+				}
+				err := w.Check(ctx)
+				lost := err != nil && !errors.Is(err, store.ErrWritten)
+				results.Lock()
+				if lost {
+					delete(l.addrs, name)
+				} else if err != nil {
+					b.written = true
+					l.stopped = max(l.stopped, round+1)
+				}
+				results.Unlock()
+				if lost {
+					return
+				}
+			}
+		})
+	}
+	checking.Wait()
+}

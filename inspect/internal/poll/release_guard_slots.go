@@ -1,0 +1,40 @@
+package poll
+
+import (
+	"context"
+	"slices"
+
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// Some servers let a connection watch only one hash slot. A list then needs more connections than usual.
+
+// batchesBySlot returns batches of up to size keys of one slot each, in the order of their first keys.
+func batchesBySlot(keys []string, size int, slotOf func(string) int) (batches [][]string) {
+	lastOf := make(map[int]int) // the latest batch of each slot
+	for _, key := range keys {
+		slot := slotOf(key)
+		last, found := lastOf[slot]
+		if !found || len(batches[last]) == size {
+			last = len(batches)
+			lastOf[slot] = last
+			batches = append(batches, nil)
+		}
+		batches[last] = append(batches[last], key)
+	}
+	return batches
+}
+
+// watchBySlot watches as many of the batches as there is room for.
+func (i *Inspector) watchBySlot(
+	ctx context.Context, layout *store.Layout, batches [][]string, room int, g *judge.Guard,
+) *watchedList {
+	room = min(room, len(batches))
+	l, _ := i.watchBatches(ctx, layout, batches[:room], g)
+	for _, batch := range batches[:room] {
+		l.batchOf[batch[0]].alone = len(batch) == 1
+	}
+	recordNoConnection(layout, slices.Concat(batches[room:]...), g)
+	return l
+}

@@ -1,0 +1,244 @@
+package poll
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+const (
+	// maxSending is how many plans are sent at a time. The next one waits for a reply, so a slow
+	// server slows the release instead of collecting a backlog.
+	maxSending = 16
+	// unresponsiveAfter is how long all requests to a server have to fail before releases stop
+	// waiting for it. A shorter stall, such as a fork, only delays them.
+	unresponsiveAfter = 2 * time.Second
+	// lookupShared is for how long concurrent releases share one lookup of the servers.
+	lookupShared = 100 * time.Millisecond
+)
+
+// throttle bounds the load that concurrent calls of Execute put on the servers.
+type throttle struct {
+	slots chan struct{} // one for each plan that is being sent
+	// Rereads are batched in two groups, since one read masks either all values or none.
+	plain, masked store.Batcher[string, reread]
+	lookups       store.Batcher[struct{}, bool]
+	lookedUp      time.Time // when the last lookup ended; used only inside lookups.Do
+	failingOver   bool      // the result of that lookup; likewise
+
+	mu      sync.Mutex
+	active  int                     // calls of Execute
+	servers map[string]*serverState // by server name; dropped after the last call, so that old failures decide nothing
+}
+
+// reread is the result of reading the locks of several plans again.
+type reread struct {
+	locks    map[string]*judge.Lock
+	canceled bool
+}
+
+// serverState is what concurrent releases share about one server.
+type serverState struct {
+	reads store.Batcher[string, *store.Report]
+
+	// The rest is guarded by the throttle's mutex.
+	firstFailure time.Time         // the first failure since the last reply, or zero
+	unresponsive *evidence.Failure // the latest failure, once failures have lasted for unresponsiveAfter
+	isRetrying   bool              // a release is in flight although the server is unresponsive
+}
+
+// enter counts a call of Execute until leave is called.
+func (t *throttle) enter() (leave func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.active++
+	if t.active == 1 {
+		t.servers = make(map[string]*serverState)
+	}
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.active--
+		if t.active == 0 {
+			t.servers = nil
+		}
+	}
+}
+
+// inSlot calls do when a slot is free. After the end of ctx it calls do without one, and do must
+// then send nothing.
+func (t *throttle) inSlot(ctx context.Context, do func()) {
+	select {
+	case t.slots <- struct{}{}:
+		defer func() { <-t.slots }()
+	case <-ctx.Done():
+	}
+	do()
+}
+
+func (t *throttle) stateOf(server store.Server) *serverState {
+	name := "" // a program's own Server type need not be comparable
+	if server != nil {
+		name = server.Describe().Name
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.servers[name] == nil {
+		t.servers[name] = new(serverState)
+	}
+	return t.servers[name]
+}
+
+// record stores the result of a request. An error reply shows that the server is responsive.
+func (t *throttle) record(state *serverState, err error, now time.Time) {
+	var f *evidence.Failure
+	if err != nil {
+		f = evidence.FailureOf(err)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case f == nil || f.Cause != evidence.Unreachable && f.Cause != evidence.TimedOut:
+		state.firstFailure = time.Time{}
+		state.unresponsive = nil
+	case state.firstFailure.IsZero():
+		state.firstFailure = now
+	case now.Sub(state.firstFailure) >= unresponsiveAfter:
+		state.unresponsive = f
+	}
+}
+
+// admit decides whether a release is sent. An unresponsive server gets one at a time, which shows
+// when it is back. The others fail at once: each would hold a slot until its timeout.
+func (t *throttle) admit(state *serverState) (done func(), err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case state.unresponsive == nil:
+		return func() {}, nil
+	case state.isRetrying:
+		return nil, &evidence.Failure{
+			Cause:  state.unresponsive.Cause,
+			Text:   "not sent, since the node has stopped responding",
+			Unsent: true,
+		}
+	}
+	state.isRetrying = true
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		state.isRetrying = false
+	}, nil
+}
+
+// worthResending reports whether a release failed before it was sent, while others were running. Concurrent releases
+// open their connections at once, which can time out on a busy machine.
+func (t *throttle) worthResending(err error) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return err != nil && t.active > 1 && evidence.FailureOf(err).Unsent
+}
+
+// skipUnresponsive keeps a read from waiting for servers that releases have stopped waiting for.
+func (t *throttle) skipUnresponsive(in *inspection) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, m := range in.members {
+		if state := t.servers[m.server.Describe().Name]; state != nil && state.unresponsive != nil {
+			in.failed(m, state.unresponsive, in.inspector.now())
+		}
+	}
+}
+
+// lookUp asks whether a failover is in progress, and then finds the primaries and the owners of slots. In this order,
+// a failover that ends between the two steps shows as a new address. Concurrent releases share a lookup for
+// lookupShared.
+func (i *Inspector) lookUp(ctx context.Context) (failingOver bool) {
+	t := &i.throttle
+	if ctx.Err() != nil {
+		return false
+	}
+	failingOver, _ = t.lookups.Do(struct{}{}, func([]struct{}) bool {
+		t.mu.Lock()
+		concurrent := t.active > 1
+		t.mu.Unlock()
+		if !concurrent || i.now().Sub(t.lookedUp) >= lookupShared {
+			d, ok := i.deployment.(interface{ FailingOver(context.Context) bool })
+			t.failingOver = ok && d.FailingOver(context.WithoutCancel(ctx))
+			i.deployment.LookUp(context.WithoutCancel(ctx), nil)
+			t.lookedUp = i.now()
+		}
+		return t.failingOver
+	})
+	return failingOver
+}
+
+// send sends one step of a release, unless the server is unresponsive and already has one in flight.
+func (i *Inspector) send(ctx context.Context, server store.Server, a evidence.Action) (dialect.Effect, error) {
+	state := i.throttle.stateOf(server)
+	done, err := i.throttle.admit(state)
+	if err != nil {
+		return 0, err
+	}
+	defer done()
+	effect, err := sendAction(ctx, server, a)
+	i.throttle.record(state, err, i.now())
+	return effect, err
+}
+
+// pendingRead waits for the result of a read. It may be called more than once.
+type pendingRead func() (*evidence.Sample, *evidence.Facts, error)
+
+// startRead starts to read a key from the server of a step. A server has one such request in flight,
+// with the keys of all plans that were waiting. Since it is shared, ctx must not be cancelable, and
+// the results must not be changed.
+func (i *Inspector) startRead(ctx context.Context, server store.Server, key string) pendingRead {
+	if server == nil {
+		return func() (*evidence.Sample, *evidence.Facts, error) { return nil, nil, errNoSuchNode }
+	}
+	state := i.throttle.stateOf(server)
+	report := state.reads.Start(key, func(keys []string) *store.Report {
+		// With Answered the store retries once after a timeout, so one late reply does not end the checks of many
+		// locks.
+		r := server.Look(ctx, store.Request{About: firstQuestions(nil, keys), Answered: len(keys) > 1})
+		i.throttle.record(state, r.Err, i.now())
+		i.recordResult(ctx, server, r.Err)
+		return &r
+	})
+	return func() (*evidence.Sample, *evidence.Facts, error) {
+		r, n := report()
+		if r.Err != nil {
+			return nil, nil, r.Err
+		}
+		return &r.Answers[n].Sample, &r.Facts, nil
+	}
+}
+
+// reread reads the lock of a plan again, together with those of concurrent plans. It returns nil
+// if the lock is not listed or ctx has ended.
+func (i *Inspector) reread(ctx context.Context, p judge.Plan) *judge.Lock {
+	group := &i.throttle.plain
+	_, masked := dialect.Masked(p.Token)
+	if masked {
+		group = &i.throttle.masked
+	}
+	for ctx.Err() == nil {
+		r, _ := group.Do(p.ID.Key, func(keys []string) reread {
+			s, _ := i.get(ctx, keys, masked) // a node that cannot be read still compares in the script
+			locks := make(map[string]*judge.Lock, len(s.Locks))
+			for _, l := range s.Locks {
+				locks[l.ID.Key] = l
+			}
+			return reread{locks, ctx.Err() != nil}
+		})
+		if !r.canceled { // possibly by the context of another plan
+			return r.locks[p.ID.Key]
+		}
+	}
+	return nil
+}

@@ -1,0 +1,112 @@
+package poll
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
+	"dlock/inspect/judge"
+)
+
+// A search beyond the globs finds locks under other names. The prefix of each such lock's group is then followed,
+// that is, treated like a glob. Its possible locks are listed too, and a server that cannot report all writes is
+// asked to report those under the prefix.
+
+// maxFollowed bounds the followed prefixes, since the server compares each written key with all of them.
+const maxFollowed = 64
+
+// searches reports whether the scan goes beyond the fixed prefixes of the globs.
+func (in *inspection) searches() bool {
+	return in.layout.Store == dialect.Redis && (in.inspector.config.Discover || slices.Contains(in.match, "*"))
+}
+
+// listsIfPossible reports whether a key is listed even if it is only a possible lock.
+func (in *inspection) listsIfPossible(key string) bool {
+	if !in.inspector.config.Discover || in.purpose == forGet {
+		return true
+	}
+	isChosen := in.layout.ListsPossible != nil && in.layout.ListsPossible(key)
+	return isChosen || dialect.MatchesAny(in.match, key) || in.layout.Libraries.IsFollowed(key)
+}
+
+// withOrigin sets [judge.Lock.OnlyFound]. published is the key's lock in the last snapshot, which must not change.
+func (in *inspection) withOrigin(scan judge.Progress, l, published *judge.Lock) *judge.Lock {
+	isSampled := in.purpose != forGet && in.layout.AddedToAll != nil && in.layout.AddedToAll(l.ID.Key)
+	onlyFound := isSampled || scan.OnlyFound(l.ID.Key)
+	if l.OnlyFound == onlyFound {
+		return l
+	}
+	if l == published {
+		l = new(*l)
+	}
+	l.OnlyFound = onlyFound
+	return l
+}
+
+// isOptional reports whether a list is complete even if a key cannot be read, because the user has not asked for that key.
+func (in *inspection) isOptional(key string) bool {
+	config := &in.inspector.config
+	isList := in.purpose == forLook || in.purpose == forStream
+	return isList && config.ForReader && config.Discover && !dialect.MatchesAny(config.Match, key)
+}
+
+// inScope reports whether a key may be listed.
+func (in *inspection) inScope(key string) bool {
+	return dialect.MatchesAny(in.match, key) || in.inspector.config.Discover && in.layout.Store == dialect.Redis
+}
+
+// follow adds the group of a key or pattern, unless a glob covers it.
+func (in *inspection) follow(key string) {
+	if slices.ContainsFunc(in.match, func(glob string) bool { return glob != "*" && dialect.GlobMatches(glob, key) }) {
+		return
+	}
+	if in.purpose == forWatch && in.inspector.config.Discover {
+		in.history.Holds.Follow(key, false)
+	}
+	if len(in.followed) >= maxFollowed || dialect.MatchesAny(in.followed, key) {
+		return
+	}
+	if prefix := holds.Prefix(dialect.GroupOf(key)); prefix != "" && strings.HasPrefix(key, prefix) {
+		in.followed = append(slices.Clip(in.followed), dialect.PrefixGlob(prefix))
+	}
+}
+
+// followEarlier follows the groups that earlier runs have saved, the busiest first, up to half of maxFollowed.
+func (in *inspection) followEarlier() {
+	if !in.searches() {
+		return
+	}
+	busiest := func(a, b *judge.Group) int { return cmp.Compare(b.Holds(), a.Holds()) }
+	for _, g := range slices.SortedStableFunc(slices.Values(in.history.Holds.Groups(in.inspector.now())), busiest) {
+		if len(in.followed) < maxFollowed/2 {
+			in.follow(g.Pattern)
+		}
+	}
+}
+
+// queueHoldChanges queues for classification the locks about which the log of holds has new evidence. That includes
+// locks which a trace has seen and the scan has yet to reach.
+func (w *watch) queueHoldChanges() {
+	keys, patterns := w.history.Holds.Changes()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, key := range keys {
+		if w.inScope(key) {
+			w.mark(w.admit(key))
+		}
+	}
+	if w.inspector.config.ForReader {
+		w.queueTracedReleases()
+	}
+	if len(patterns) == 0 {
+		return
+	}
+	inGroups := holds.Prefixes(patterns)
+	for key, k := range w.known {
+		if k.lock != nil && inGroups.Match(key) {
+			w.mark(k)
+		}
+	}
+}

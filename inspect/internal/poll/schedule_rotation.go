@@ -1,0 +1,206 @@
+package poll
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// rotation is the round-robin order in which a Watch reads its locks when there are too many for one poll.
+type rotation struct {
+	on     bool        // there are too many locks for one poll at present
+	pass   []*knownKey // the keys of the current pass, oldest sample first
+	next   int
+	began  time.Time   // when the pass began
+	oldest time.Time   // the time of the oldest sample
+	front  []*knownKey // read before those of the pass
+	// written are read in the next poll, whatever the budget: see [watchScheduler.scheduleWritten].
+	written []*knownKey
+}
+
+// prioritise schedules a key for one of the next refreshes.
+func (r *rotation) prioritise(k *knownKey) {
+	if r.on && !k.schedule.prioritised {
+		k.schedule.prioritised = true
+		r.front = append(r.front, k)
+	}
+}
+
+// scheduleWritten schedules the keys that a member has reported as written, unless the same poll has read them.
+// Otherwise short locks would be found faster than the rotation sees them end, and pile up. The budget for
+// notifications includes these reads.
+func (t *watchScheduler) scheduleWritten(m *member, names []string) {
+	for _, name := range names {
+		if k := t.known[name]; k != nil && t.rotation.on {
+			one, _ := k.sample(t.place(m, name))
+			if one.Presence == evidence.Present && one.Sent().Before(m.launched) {
+				t.rotation.written = append(t.rotation.written, k)
+			}
+		}
+	}
+}
+
+func (t *watchScheduler) rotate(now time.Time, interval time.Duration) []job {
+	hot := make(map[*knownKey]struct{})
+	var visible []*knownKey
+	add := func(k *knownKey) {
+		if _, twice := hot[k]; !twice {
+			hot[k] = struct{}{}
+			visible = append(visible, k)
+		}
+	}
+	t.eachSuspect(add)
+	t.onScreen(add)
+
+	keys := t.shares(t.withoutResting(visible, now, interval))
+	rotated := t.shares(t.nextInRotation(hot, now, interval))
+	all := sync.OnceValue(func() [][]*knownKey { return t.shares(t.allKeys()) })
+	jobs := make([]job, len(t.members))
+	for n, m := range t.members {
+		// The scan gets half of the budget, and the rotation the other half.
+		jobs[n] = job{keys: keys[n], companionsDue: t.companionsDue, budget: t.inspector.config.ScanBudget / 2}
+		switch {
+		case m.waits(now):
+			m.addToBacklog(rotated[n])
+		case m.needsAllKeys():
+			m.backlog = backlog{owed: all()[n], behind: true}
+		default:
+			jobs[n].rotated = append(m.nextChunk(), rotated[n]...)
+		}
+	}
+	return jobs
+}
+
+// nextInRotation picks the next keys of the rotation that are not in hot, as many as every server's budget allows.
+// All servers are queried for the same keys at the same time, so that their replies can be compared.
+func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Time, interval time.Duration) []*knownKey {
+	capacity := make([]int, len(t.members))
+	for n, m := range t.members {
+		capacity[n] = m.keysPerPoll(interval, t.inspector.config.ScanBudget)
+	}
+	if !t.layout.Sharded() {
+		capacity = []int{slices.Min(capacity)}
+	}
+	first := slices.Clone(capacity)
+	for n := range first {
+		first[n] /= 2
+	}
+
+	keys := make([]*knownKey, 0, min(slices.Max(capacity), len(t.known)))
+	t.picks++
+	// take reports false if the budget has no room for the key.
+	take := func(k *knownKey, capacity []int) bool {
+		if k.dropped {
+			return true
+		}
+		if _, done := hot[k]; done {
+			return true
+		}
+		if k.schedule.picked == t.picks {
+			return true
+		}
+		at := 0
+		if t.layout.Sharded() {
+			at = t.layout.Owner(k.key)
+			if at < 0 {
+				return true
+			}
+		}
+		if capacity[at] <= 0 {
+			return false
+		}
+		pick := func(k *knownKey) {
+			k.schedule.picked = t.picks
+			keys = append(keys, k)
+			capacity[at]--
+		}
+		pick(k)
+		for _, part := range t.related.parts[k.key] {
+			pick(t.known[part])
+		}
+		return true
+	}
+
+	r := &t.rotation
+	unlimited := slices.Repeat([]int{math.MaxInt}, len(capacity))
+	for _, k := range r.written {
+		take(k, unlimited)
+	}
+	r.written = nil
+
+	n := 0
+	for n < len(r.front) && take(r.front[n], first) {
+		r.front[n].schedule.prioritised = false
+		n++
+	}
+	r.front = r.front[n:]
+	for n := range capacity {
+		capacity[n] -= capacity[n]/2 - first[n]
+	}
+
+	if r.next >= len(r.pass) {
+		r.pass = t.byAge(now, interval)
+		r.next = 0
+		r.began = now
+	}
+	for ; r.next < len(r.pass); r.next++ {
+		k := r.pass[r.next]
+		if _, part := t.related.partOf[k.key]; part {
+			continue // it is read with its lock
+		}
+		if t.rests(k, now, interval) { // since the pass began
+			continue
+		}
+		r.oldest = t.oldestSampleAt(k)
+		if !r.oldest.Before(r.began) {
+			continue
+		}
+		if !take(k, capacity) {
+			return keys
+		}
+	}
+	r.oldest = r.began
+	return keys
+}
+
+// byAge lists the keys that do not rest, oldest sample first. The keys of one round trip keep the order in which they
+// were found. That is their order in memory, and among many keys CPU cache misses dominate the cost of a poll.
+func (t *watchScheduler) byAge(now time.Time, interval time.Duration) []*knownKey {
+	type aged struct {
+		key *knownKey
+		at  int64
+	}
+	all := make([]aged, 0, len(t.known))
+	for _, k := range t.known {
+		if !t.rests(k, now, interval) {
+			all = append(all, aged{k, t.oldestSampleAt(k).UnixNano() + int64(k.rank)})
+		}
+	}
+	slices.SortFunc(all, func(a, b aged) int { return cmp.Compare(a.at, b.at) })
+	keys := make([]*knownKey, len(all))
+	for n := range all {
+		keys[n] = all[n].key
+	}
+	return keys
+}
+
+// oldestSampleAt returns the time of a key's oldest sample on a reachable node. A denied read does not count: it
+// is retried rarely on purpose.
+func (t *watchScheduler) oldestSampleAt(k *knownKey) time.Time {
+	var oldest time.Time
+	_, voters := t.voters(k.key)
+	for n, m := range voters {
+		one, ok := k.sample(n)
+		if !ok || !m.answers() || one.Presence == evidence.Forbidden {
+			continue
+		}
+		if at := one.Sent(); oldest.IsZero() || at.Before(oldest) {
+			oldest = at
+		}
+	}
+	return oldest
+}

@@ -1,0 +1,123 @@
+package poll
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+)
+
+// Most reads of a Watch would find what the last one found, and some services bill for each. This file
+// decides how much attention a key gets in a poll:
+//
+//   - A key in the foreground is read in full: it is on a screen, or has waiters.
+//   - A key in the background has its idle time and companions read only when it is their turn.
+//   - A settled key is in the background, and only a write can change it before the next polls. It is not
+//     read while its server reports writes.
+//   - Without such reports and without a screen, a settled lock that is old is skipped between its reads.
+
+const (
+	// pollsPerRead is the number of polls in which a skipped lock is read once. After a longer pause its events
+	// would count as late.
+	pollsPerRead = 3
+	// skipAfterPolls is the age from which a lock is skipped, so that the pause is under a tenth of its hold.
+	skipAfterPolls = 10 * pollsPerRead
+	// An expiry is uncertain by the length of its round trip. After a slowReply it is measured again.
+	slowReply = 250 * time.Millisecond
+)
+
+// inBackground reports whether no user is looking at a key. With a screen and only a few keys, none is in the
+// background, since the user can scroll to any of them at once.
+func (t *watchScheduler) inBackground(k *knownKey) bool {
+	if t.hasScreen && len(t.known) <= visibleUsual {
+		return false
+	}
+	return !t.inForeground(k) && !t.related.hides(k.key) && len(t.related.parts[k.key]) == 0
+}
+
+// inForeground reports whether a key is read in full in this poll. With a screen, the visible keys are. Without one,
+// the first locks of the list are, but only while they need more than their TTL, as when they have waiters.
+func (t *watchScheduler) inForeground(k *knownKey) bool {
+	if k.schedule.seen != t.polls {
+		return false
+	}
+	l := k.lock
+	if t.hasScreen || t.refreshing || l == nil {
+		return true
+	}
+	isDisputed := l.State != judge.Held && l.State != judge.Expired
+	hasWaiters := l.Waiters.Value > 0 || l.LikelyAwaited()
+	return isDisputed || l.Companion != nil || hasWaiters || l.Hot()
+}
+
+// isSettled reports whether only a write can change a key of the background within the next polls.
+func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Duration) bool {
+	if len(k.samples) == 0 || t.companionsDue(k) {
+		return false
+	}
+	l := k.lock
+	horizon := now.Add(pollsPerRead * t.pollPeriod(interval))
+	if l == nil || l.State == judge.Expired {
+		return !slices.ContainsFunc(k.samples, func(s evidence.Sample) bool {
+			return s.Asked == nil || s.Presence != evidence.Absent
+		})
+	}
+	mayChange := func(s evidence.Sample) bool {
+		expires := !s.Never && s.Expiry().At.Before(horizon)
+		isInexact := s.Received().Sub(s.Sent()) > slowReply
+		if s.Asked == nil || s.Presence != evidence.Present {
+			return true
+		}
+		return expires || isInexact || s.NeedsIdleTime(now)
+	}
+	// The holders of a shared lock expire without a write.
+	if l.State != judge.Held || l.Shared {
+		return false
+	}
+	return !t.mustReadBy(k, now.Add(interval)) && !slices.ContainsFunc(k.samples, mayChange)
+}
+
+// pollPeriod is the time between two polls, which exceeds the interval on a slow link. It decides how early a lock is
+// read before its TTL ends, since only such a read tells an expiry from a release.
+func (t *watchScheduler) pollPeriod(interval time.Duration) time.Duration {
+	period := interval
+	for _, m := range t.members {
+		if m.answers() {
+			period = max(period, m.jobTime)
+		}
+	}
+	return period
+}
+
+// mustReadBy reports whether package judge needs a new sample of a key by some time, for example to say
+// that a renewal is missing.
+func (t *watchScheduler) mustReadBy(k *knownKey, at time.Time) bool {
+	return k.schedule.at > 0 && k.schedule.ask && k.schedule.due <= at.Sub(t.began)
+}
+
+// maySkip reports whether settled locks may be left out of a poll. Where all servers report writes, the store already
+// leaves out those reads.
+func (t *watchScheduler) maySkip() bool {
+	isUntracked := func(m *member) bool { return m.answers() && m.scanned.Tracked.IsZero() }
+	isBack := func(m *member) bool { return m.needsAllKeys() && !m.waits(t.inspector.now()) }
+	return !t.hasScreen && slices.ContainsFunc(t.members, isUntracked) && !slices.ContainsFunc(t.members, isBack)
+}
+
+// skips reports whether a lock is left out of this poll.
+func (t *watchScheduler) skips(k *knownKey, now time.Time, interval time.Duration) bool {
+	l := k.lock
+	pause := pollsPerRead * interval
+	if l == nil || l.State != judge.Held {
+		return false
+	}
+	if l.HeldSince.IsZero() || now.Sub(l.HeldSince) < skipAfterPolls*interval {
+		return false
+	}
+	// Renewals are timed only while each poll reads the lock, and none may be missed afterwards.
+	if l.Renewals > 0 && l.RenewalPeriod < 2*pause {
+		return false
+	}
+	isDue := func(s evidence.Sample) bool { return now.Sub(s.Sent()) > pause-interval/2 }
+	return t.inBackground(k) && t.isSettled(k, now, interval) && !slices.ContainsFunc(k.samples, isDue)
+}

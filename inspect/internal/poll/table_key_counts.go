@@ -1,0 +1,94 @@
+package poll
+
+import (
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+)
+
+// keyCounts keeps running counts of the classified keys, so that a snapshot need not visit them all.
+type keyCounts struct {
+	// By member: the number of locks, and of those that it denies access to.
+	locks, denied []int
+	// elsewhere counts the keys that a cluster node has redirected to another.
+	elsewhere int
+
+	patterns []pattern
+	numbers  map[pattern]counted
+	last     counted // the pattern of the previous key, which saves most map lookups
+}
+
+// counted is a key's 1-based index in keyCounts.patterns, or 0 while it is not counted.
+type counted uint32
+
+// pattern is a key's presence on each voter. Most keys have the same one, so a key stores only its pattern's index.
+type pattern struct {
+	base int    // the first voter's index in the members
+	as   string // one keyPresence for each voter
+}
+
+type keyPresence uint8
+
+const (
+	notThere keyPresence = iota
+	there
+	denied
+	elsewhere
+)
+
+// add counts a key by its ballots. base is the index of its first voter among the members. With isOptional, a key
+// that cannot be read counts as present, and not as denied.
+func (c *keyCounts) add(k *knownKey, base int, ballots judge.Ballots, isOptional bool) {
+	all := make([]byte, 0, 8)
+	for _, b := range ballots {
+		as := denied
+		switch s := &b.Sample; {
+		case !b.Sampled || s.Presence == evidence.Absent:
+			as = notThere
+		case s.Presence == evidence.Present || !b.Answers || isOptional:
+			as = there
+		case s.Reading != nil && s.Reading.Elsewhere:
+			as = elsewhere
+		}
+		all = append(all, byte(as))
+	}
+	if c.last == 0 || c.patterns[c.last-1].base != base || c.patterns[c.last-1].as != string(all) {
+		c.last = c.number(pattern{base, string(all)})
+	}
+	k.counted = c.last
+	c.count(k, 1)
+}
+
+func (c *keyCounts) number(p pattern) counted {
+	if c.numbers[p] == 0 {
+		if c.numbers == nil {
+			c.numbers = make(map[pattern]counted)
+		}
+		c.patterns = append(c.patterns, p)
+		c.numbers[p] = counted(len(c.patterns))
+	}
+	return c.numbers[p]
+}
+
+func (c *keyCounts) remove(k *knownKey) {
+	c.count(k, -1)
+	k.counted = 0
+}
+
+func (c *keyCounts) count(k *knownKey, by int) {
+	if k.counted == 0 {
+		return
+	}
+	p := c.patterns[k.counted-1]
+	for n := range len(p.as) {
+		as := keyPresence(p.as[n])
+		if as != notThere {
+			c.locks[p.base+n] += by
+		}
+		switch as {
+		case denied:
+			c.denied[p.base+n] += by
+		case elsewhere:
+			c.elsewhere += by
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package poll
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+)
+
+const (
+	// maxOrphans bounds the companions that are watched without their lock.
+	maxOrphans = 1000
+	// maxCompanions bounds all companions.
+	maxCompanions = 100_000
+)
+
+// relatedKeys tracks the keys that are listed under a lock and not on their own: companions, such as a queue, and
+// the parts of a lock with several keys.
+type relatedKeys struct {
+	companions map[string][]companionSeen // by lock
+	count      int
+	parts      map[string][]string      // by lock, the names of its other keys, sorted
+	partOf     map[string]string        // by part, its lock
+	orphans    map[string]*judge.Orphan // companions whose lock was not known when they were found
+	cutoff     time.Time                // companions last seen before this have been removed
+}
+
+type companionSeen struct {
+	evidence.Companion
+	at time.Time
+}
+
+func newRelatedKeys() relatedKeys {
+	return relatedKeys{
+		companions: make(map[string][]companionSeen), parts: make(map[string][]string),
+		partOf: make(map[string]string), orphans: make(map[string]*judge.Orphan),
+	}
+}
+
+// hides reports whether a key is known to be a part or an orphaned companion.
+func (f *relatedKeys) hides(key string) bool {
+	_, part := f.partOf[key]
+	return part || f.orphans[key] != nil
+}
+
+// addRelated stores the companions and parts that a node has reported. The caller holds t.mu.
+func (t *table) addRelated(sights []evidence.Sighting, now time.Time) {
+	f := &t.related
+	for _, one := range sights {
+		switch one.Role {
+		case dialect.RolePart:
+			t.addPart(one.Of, one.Key)
+			continue
+		case dialect.RoleMarker:
+			continue
+		}
+		if f.storeCompanion(one.Companion, now) {
+			t.mark(t.known[one.Of])
+		}
+		_, listed := t.known[one.Key]
+		isNewQueue := !listed && one.Role.Waits()
+		if isNewQueue && len(f.orphans) < maxOrphans && !t.known[one.Of].there() {
+			f.orphans[one.Key] = &judge.Orphan{Sighting: one, Since: now}
+			t.mark(t.enter(one.Key))
+		}
+	}
+}
+
+// storeCompanion stores a companion, and reports whether it is new or has changed its type.
+func (f *relatedKeys) storeCompanion(one evidence.Companion, now time.Time) bool {
+	list := f.companions[one.Of]
+	at := slices.IndexFunc(list, func(c companionSeen) bool { return c.Key == one.Key })
+	switch {
+	case at >= 0:
+		list[at].at = now
+		if one.Type != "" && one.Type != list[at].Type {
+			list[at].Type = one.Type
+			return true
+		}
+	case f.count < maxCompanions:
+		f.companions[one.Of] = append(list, companionSeen{one, now})
+		f.count++
+		return true
+	}
+	return false
+}
+
+// addPart makes a key one of those that make up a lock.
+func (t *table) addPart(lock, key string) {
+	f := &t.related
+	if _, ok := f.partOf[key]; ok || key == lock || len(t.known) >= t.maxKeys {
+		return
+	}
+	f.partOf[key] = lock
+	f.parts[lock] = append(f.parts[lock], key)
+	slices.SortFunc(f.parts[lock], byNumber)
+	for _, one := range []string{lock, key} {
+		k := t.enter(one)
+		k.over = false // a lock with several keys may be held without its first
+		t.mark(k)
+	}
+}
+
+// keysForGet returns the keys that a Get reads, since it does not scan: the given ones, the parts of locks with
+// several keys, and the lock of each key that is named like a companion.
+func (t *table) keysForGet(live *inspection, keys []string) []string {
+	asked := slices.Clone(keys)
+	if t.layout.Libraries == nil {
+		return asked
+	}
+	for _, key := range keys {
+		others := dialect.Parts(key)
+		if live != nil {
+			live.mu.Lock()
+			others = append(others, live.related.parts[key]...)
+			live.mu.Unlock()
+		}
+		for _, other := range others {
+			if !slices.Contains(asked, other) {
+				t.addPart(key, other)
+				asked = append(asked, other)
+			}
+		}
+		if len(others) > 0 {
+			continue
+		}
+		if one, ok := evidence.Sight(*t.layout.Libraries, key); ok {
+			t.related.orphans[key] = &judge.Orphan{Sighting: one, Asked: true}
+			if one.Of != "" && !slices.Contains(asked, one.Of) {
+				asked = append(asked, one.Of)
+			}
+		}
+	}
+	return asked
+}
+
+// dropMissingCompanions removes the companions that no node's last full scan has found.
+func (t *table) dropMissingCompanions() {
+	f := &t.related
+	var cutoff time.Time
+	for _, m := range t.members {
+		if !m.answers() {
+			continue
+		}
+		if m.scanned.Began.IsZero() {
+			return
+		}
+		if cutoff.IsZero() || m.scanned.Began.Before(cutoff) {
+			cutoff = m.scanned.Began
+		}
+	}
+	if !cutoff.After(f.cutoff) {
+		return
+	}
+	f.cutoff = cutoff
+	for lock, list := range f.companions {
+		kept := slices.DeleteFunc(list, func(c companionSeen) bool { return c.at.Before(cutoff) })
+		if len(kept) < len(list) {
+			t.mark(t.known[lock])
+		}
+		f.count -= len(list) - len(kept)
+		if len(kept) == 0 {
+			delete(f.companions, lock)
+		} else {
+			f.companions[lock] = kept
+		}
+	}
+}
+
+func (f *relatedKeys) companionsOf(lock string) []evidence.Companion {
+	list := f.companions[lock]
+	if len(list) == 0 {
+		return nil
+	}
+	out := make([]evidence.Companion, len(list))
+	for n, c := range list {
+		out[n] = c.Companion
+	}
+	slices.SortFunc(out, func(a, b evidence.Companion) int { return strings.Compare(a.Key, b.Key) })
+	return out
+}
+
+// partsAhead is how many keys after a lock's last known part are read at once, since some may be missing in
+// between.
+const partsAhead = 8
+
+// findParts searches for more parts of the given locks than their library has by default. Clients can configure that
+// number, and a Get has no scan that would find the others. A release that leaves most parts in place frees nothing.
+func (in *inspection) findParts(ctx context.Context, locks []string) {
+	for ctx.Err() == nil {
+		ahead := make(map[string][]string)
+		for _, lock := range locks {
+			if known := len(in.related.parts[lock]); known > 0 {
+				ahead[lock] = dialect.PartsUpTo(lock, known+partsAhead)
+				for _, part := range ahead[lock] {
+					in.enter(part)
+				}
+			}
+		}
+		if len(ahead) == 0 {
+			return
+		}
+		in.startPoll(ctx, func(_ *member, j *job) { j.facts = false })
+		in.awaitReplies(ctx)
+		locks = nil
+		for lock, parts := range ahead {
+			if in.keepParts(lock, parts) {
+				locks = append(locks, lock)
+			}
+		}
+	}
+}
+
+// keepParts adds the parts up to the last that a node has, and reports whether any is new.
+func (t *table) keepParts(lock string, parts []string) bool {
+	for len(parts) > 0 && !t.known[parts[len(parts)-1]].present() {
+		parts = parts[:len(parts)-1]
+	}
+	before := len(t.related.parts[lock])
+	for _, part := range parts {
+		t.addPart(lock, part)
+	}
+	return len(t.related.parts[lock]) > before
+}
+
+// present reports whether a node has the key. A denied read does not count, or the search for parts would
+// never end.
+func (k *knownKey) present() bool {
+	return k != nil && slices.ContainsFunc(k.samples, func(s evidence.Sample) bool {
+		return s.Asked != nil && s.Presence == evidence.Present
+	})
+}
+
+// byNumber orders the parts of a lock, whose names differ in a number alone.
+func byNumber(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) }
