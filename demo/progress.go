@@ -119,9 +119,9 @@ func (t *tally) shortfall(s ModeTally) (what, why string) {
 	return what, why
 }
 
-// noteOutage records in the current mode's results that too few of its nodes are healthy,
+// recordOutage records in the current mode's results that too few of its nodes are healthy,
 // and why. The lock core only knows that a reply is missing.
-func (d *Demo) noteOutage() {
+func (d *Demo) recordOutage() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	r := d.round

@@ -115,7 +115,7 @@ func (d *Demo) open(r *round) {
 	d.opened = make(chan struct{})
 	d.mu.Unlock()
 	close(opened)
-	d.noteOutage()
+	d.recordOutage()
 }
 
 // sweep removes locks that the last mode has left behind, such as those of

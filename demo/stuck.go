@@ -152,8 +152,8 @@ func (d *Demo) stuckLock() StuckLock {
 	return d.stuck.StuckLock
 }
 
-// noteHolder ends a stuck lock that a worker has acquired again.
-func (d *Demo) noteHolder(worker, resource string) {
+// endStuckIfAcquired ends a stuck lock that a worker has acquired again.
+func (d *Demo) endStuckIfAcquired(worker, resource string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.stuck.Resource == resource && d.stuck.Next == "" {

@@ -90,7 +90,7 @@ type tally struct {
 	on                           *round // nil while the mode is not on
 	progress                     progress
 	circle                       Circle // the last deadlock
-	outage, slowNode             string // see noteOutage
+	outage, slowNode             string // see recordOutage
 	refusal                      string // why the nodes last gave no quorum
 	broken                       uint64 // violations before anything was voided
 	past, audit                  books  // of rounds that are over, of the present one

@@ -145,7 +145,7 @@ func coreWay(ctx context.Context, w *worker, resource, item string, patience tim
 	if err != nil {
 		return err
 	}
-	w.demo.noteHolder(w.name, resource)
+	w.demo.endStuckIfAcquired(w.name, resource)
 	in := inside{fence: lock.Fence(), valid: lock.Valid, left: lock.Remaining, rows: w.demo.store.Plain(w.round.run, item)}
 	if w.round.mode.Fenced {
 		in.rows = w.demo.store.Fenced(w.round.run, item, lock.Fence())

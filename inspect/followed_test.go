@@ -23,7 +23,7 @@ func TestAKeyWithoutTheTTLOfItsSiblingsIsASuspectBeforeTheNextScan(t *testing.T)
 	})
 	l := lock(t, s, key)
 	a := s.Assess(&l)
-	if len(s.Locks) != 1 || l.Sure() || !a.LacksTTL || a.Status.Problem() || !a.Age.Earliest.IsZero() {
+	if len(s.Locks) != 1 || l.IsCertain() || !a.LacksTTL || a.Status.Problem() || !a.Age.Earliest.IsZero() {
 		t.Errorf("%d locks; %+v", len(s.Locks), a)
 	}
 }
@@ -39,7 +39,7 @@ func TestALeftoverInAFollowedGroupIsAProblemOnlyWithoutAFreeQuorum(t *testing.T)
 	isHarmless := func(l Lock) bool { return l.State == Partial && l.Has(Perhaps) && !l.Status().Problem() }
 	w.untilLock("listed", key, isHarmless)
 
-	log.Note(key, holds.UsedAsLock, time.Now()) // which alone would make it a lock
+	log.AddSign(key, holds.UsedAsLock, time.Now()) // which alone would make it a lock
 	last := f.lab.Nodes()[2]
 	if err := last.Kill(); err != nil {
 		t.Fatal(err)
@@ -69,7 +69,7 @@ func TestAKeyThatOutlastsItsNamedSiblingsIsListedBeforeTheNextScan(t *testing.T)
 	w := f.watch()
 	w.until("a scan", func(s Snapshot) bool { return s.Scan.Passes > 0 })
 	for _, key := range []string{records + "ann", records + "bob", secrets + "lock", secrets + "mutex", prefix + "acme", prefix + "globex"} {
-		log.NoteSibling(key, time.Second, time.Hour)
+		log.AddSibling(key, time.Second, time.Hour)
 	}
 	s := w.until("two locks", func(s Snapshot) bool { return len(s.Locks) >= 2 })
 	for name, outlasts := range map[string]bool{"initech": true, "backup": false} {

@@ -116,7 +116,7 @@ func TestOrdinaryKeysAreNoLocks(t *testing.T) {
 	rows := f.look().Locks
 	for _, l := range rows {
 		t.Logf("shown: %q %v", l.ID.Key, l.Flags)
-		if l.Sure() || l.Findings[0].Severity != Low {
+		if l.IsCertain() || l.Findings[0].Severity != Low {
 			t.Errorf("%q is called a lock: %+v", l.ID.Key, l.Findings)
 		}
 	}
@@ -126,7 +126,7 @@ func TestOrdinaryKeysAreNoLocks(t *testing.T) {
 	}
 }
 
-// standings says of each row whether it is a sure lock.
+// standings says of each row whether it is a certain lock.
 func standings(locks []*Lock) string {
 	var out []string
 	for _, l := range locks {
@@ -245,20 +245,20 @@ func TestALockThatBecomesDataLosesItsRow(t *testing.T) {
 	f.exec(1, "hset", "sess_a", "data", "cart", "lock", 1, "pid", "web-1|47", "req", "GET shop/")
 	f.set("import_job", "web-1:47", 0, 1)
 	w := f.watch()
-	w.until("both", func(s Snapshot) bool { return len(s.Locks) == 2 && (s.Locks[0].Sure() || s.Locks[1].Sure()) })
+	w.until("both", func(s Snapshot) bool { return len(s.Locks) == 2 && (s.Locks[0].IsCertain() || s.Locks[1].IsCertain()) })
 	f.exec(1, "hset", "sess_a", "lock", 0)
 	f.set("import_job", "0", 0, 1)
 	f.Refresh()
 	w.until("none", func(s Snapshot) bool { return len(s.Locks) == 0 && hasEvent(s.Events, "sess_a", Released) })
 }
 
-// Each lock of a well-known program is found for sure, and what stands beside it is no row.
+// Each lock of a well-known program is found as a certain lock, and what stands beside it is no row.
 func TestLocksOfWellKnownPrograms(t *testing.T) {
 	f := newField(t, lab.Process, 1, Config{All: true})
 	f.load("stuck.jsonl")
 	rows := f.look().Locks
 	for _, l := range rows {
-		if !l.Sure() || l.State != Held || l.Library == dialect.Unknown {
+		if !l.IsCertain() || l.State != Held || l.Library == dialect.Unknown {
 			t.Errorf("%q is %s %v of %s", l.ID.Key, l.State, l.Flags, l.Library)
 		}
 	}

@@ -91,7 +91,7 @@ func TestHoldersOfSharedLocksAreShown(t *testing.T) {
 		for _, o := range l.Holders() {
 			names = append(names, o.Name)
 		}
-		if fmt.Sprint(names) != want || !l.Sure() || l.State != Held || len(s.Locks) != 3 {
+		if fmt.Sprint(names) != want || !l.IsCertain() || l.State != Held || len(s.Locks) != 3 {
 			t.Errorf("%s is %s, held by %q, among %s", key, l.State, names, standings(s.Locks))
 		}
 		if _, err := PlanRelease(l, l.Owners[0].Token); (err != nil) != (key == "report:lock") {

@@ -29,10 +29,10 @@ func TestIsolatedKeysAreListedOnlyOnRequestAndAsPossibleLocks(t *testing.T) {
 		var got []string
 		for _, l := range f.watch().until("a second scan", func(s Snapshot) bool { return s.Scan.Passes > 1 }).Locks {
 			got = append(got, l.ID.Key)
-			if !l.Isolated() || l.Sure() || l.Status().Problem() || l.Owners[0].Token != dialect.Mask(cronToken) {
+			if !l.Isolated() || l.IsCertain() || l.Status().Problem() || l.Owners[0].Token != dialect.Mask(cronToken) {
 				t.Errorf("%+v", l)
 			}
-			retried := l.WithHeard(Heard{At: time.Now(), Waiters: []HeardClient{{Certain: true, Count: 1}}})
+			retried := l.WithTraceResult(TraceResult{At: time.Now(), Waiters: []TracedClient{{Certain: true, Count: 1}}})
 			if retried.Status().Problem() {
 				t.Errorf("a repeated SET NX makes %s a problem", l.ID.Key)
 			}

@@ -22,7 +22,7 @@ func TestNotificationsTellHowAHoldEnded(t *testing.T) {
 			f.set("lock:released", "token-1", time.Hour, 1)
 			f.set("lock:evicted", "token-2", 30*time.Minute, 1)
 			w := f.watch()
-			w.until("that notifications are heard", func(s Snapshot) bool {
+			w.until("that notifications arrive", func(s Snapshot) bool {
 				if s.Target.Nodes[0].Notices.Known {
 					return true // with no read under way: a notification during a read may be about an earlier hold
 				}
@@ -50,7 +50,7 @@ func TestNotificationsTellHowAHoldEnded(t *testing.T) {
 				}
 				status, _ := e.Status()
 				fromText := Event{Kind: e.Kind, Text: e.Text}
-				if status != (Status{Name: StatusLost}) || strings.Contains(e.Text, "possibly") || e.Why().Loss() != "evicted" || !fromText.SurelyEvicted() {
+				if status != (Status{Name: StatusLost}) || strings.Contains(e.Text, "possibly") || e.Why().Loss() != "evicted" || !fromText.CertainlyEvicted() {
 					t.Errorf("the eviction is not confirmed: %v, %+v", status, e)
 				}
 			}

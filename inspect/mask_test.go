@@ -44,7 +44,7 @@ func TestSearchesMaskValuesOfPossibleLocks(t *testing.T) {
 	snap, streamed := f.look(), 0
 	showsNoSecret(t, lock(t, snap, "lease:db"))
 	if o := lock(t, snap, "lock:sure").Owners[0]; o.Token != "web-1:4711" || o.PID != 4711 {
-		t.Errorf("a sure lock is masked: %+v", o)
+		t.Errorf("a certain lock is masked: %+v", o)
 	}
 	if _, err := f.Stream(t.Context(), func(_ time.Time, locks []*Lock) error {
 		for _, l := range locks {

@@ -31,7 +31,7 @@ func TestASearchMasksALockThatIsOneOnlyByItsName(t *testing.T) {
 	}
 	l := lock(t, s, key)
 	p, err := PlanRelease(l, dialect.Mask(secret))
-	if err != nil || !l.Sure() || strings.Contains(p.Steps[0].Command, "SECRET") {
+	if err != nil || !l.IsCertain() || strings.Contains(p.Steps[0].Command, "SECRET") {
 		t.Fatalf("%+v, %v", p, err)
 	}
 	if r := f.Execute(t.Context(), p, false); r.Outcome != OutReleased {

@@ -80,7 +80,7 @@ func TestASampledKeyIsALockOnlyInAnUnmistakableFormat(t *testing.T) {
 			t.Errorf("ForReader %v: %s; %+v", forReader, statusesOf(s), s.Scan)
 		}
 		for _, l := range s.Locks {
-			if !l.Sure() && !strings.HasPrefix(l.Owners[0].Token, "sha256:") {
+			if !l.IsCertain() && !strings.HasPrefix(l.Owners[0].Token, "sha256:") {
 				t.Errorf("%s shows %s", l.ID.Key, l.Owners[0].Token)
 			}
 		}
@@ -101,7 +101,7 @@ func TestASampledSortedSetOfTokensIsMasked(t *testing.T) {
 		t.Error(statusesOf(s))
 	}
 	for _, l := range s.Locks {
-		if !l.Sure() && !strings.HasPrefix(l.Owners[0].Token, "sha256:") {
+		if !l.IsCertain() && !strings.HasPrefix(l.Owners[0].Token, "sha256:") {
 			t.Errorf("%s shows %s", l.ID.Key, l.Owners[0].Token)
 		}
 	}
@@ -373,7 +373,7 @@ func TestRedisPysTokenIsALockOnlyUnderARareName(t *testing.T) {
 		f.set(key, sampledRedisPy, time.Hour, 1)
 	}
 	s := f.look()
-	s.Locks = slices.DeleteFunc(s.Locks, func(l *Lock) bool { return !l.Sure() })
+	s.Locks = slices.DeleteFunc(s.Locks, func(l *Lock) bool { return !l.IsCertain() })
 	if statusesOf(s) != "job:payroll held, ledger-close held, s3-mirror held" {
 		t.Error(statusesOf(s))
 	}

@@ -106,7 +106,7 @@ func TestConcurrentReleasesSpareTheServer(t *testing.T) {
 				if s.mostSending != 16 || s.mostReading != 1 || s.reads > locks {
 					t.Errorf("%d releases and %d reads in flight, %d reads in all", s.mostSending, s.mostReading, s.reads)
 				}
-				skipped, unsure := 0, 0
+				skipped, unanswered := 0, 0
 				var retry Plan
 				for _, r := range results {
 					key, detail := r.Plan.ID.Key, r.Nodes[0].Detail
@@ -120,7 +120,7 @@ func TestConcurrentReleasesSpareTheServer(t *testing.T) {
 					case r.Outcome == OutReleased && r.Freed == r.Nodes[0].Unchecked:
 						t.Errorf("%s: freed: %v, although %+v", key, r.Freed, r.Nodes[0])
 					case r.Outcome == OutNotReached && stored:
-						unsure++
+						unanswered++
 					case r.Outcome == OutReleased && !stored:
 					case r.Outcome == OutCameBack && strings.HasSuffix(key, "7"):
 					case r.Outcome == OutReleased && c.outage > 0 && !r.Freed: // it could not be read again
@@ -128,8 +128,8 @@ func TestConcurrentReleasesSpareTheServer(t *testing.T) {
 						t.Errorf("%s: %s (%s), stored: %v", key, r.Outcome, detail, stored)
 					}
 				}
-				if unsure != s.releasesThatFailed || skipped > 0 != c.skips {
-					t.Fatalf("%d skipped; %d without a reply, want %d", skipped, unsure, s.releasesThatFailed)
+				if unanswered != s.releasesThatFailed || skipped > 0 != c.skips {
+					t.Fatalf("%d skipped; %d without a reply, want %d", skipped, unanswered, s.releasesThatFailed)
 				}
 				if c.skips {
 					s.outageUntil = time.Now()

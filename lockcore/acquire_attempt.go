@@ -118,7 +118,7 @@ func (a *attempt) askNode(i int, now time.Time, least int64, window, limit time.
 		e := event{node: i, sent: now, vote: got}
 		holder := a.box.post(e)
 		if holder != nil {
-			holder.noteLateReply(e)
+			holder.handleLateReply(e)
 		}
 		a.sequencers[i].next()
 	})
@@ -131,8 +131,8 @@ func (a *attempt) hold(ctx context.Context, won lease) *Lock {
 	k.fill.Store(a.missedAny())
 	k.stillQueued.Store(a.awaitsAnyHandover())
 	k.start()
-	a.locker.lists.noteGrant()
-	a.noteCreators()
+	a.locker.lists.markGranted()
+	a.markCreatorsSeparate()
 	k.followLateReplies()
 	return k
 }
@@ -142,7 +142,7 @@ func (a *attempt) hold(ctx context.Context, won lease) *Lock {
 func (a *attempt) abandon() {
 	a.locker.handovers.unregister(a.entry.token)
 	if slices.ContainsFunc(a.ballots, func(b ballot) bool { return b.granted }) {
-		a.locker.noteUse(a.entry.keys[0], a.highest())
+		a.locker.recordUse(a.entry.keys[0], a.highest())
 	}
 
 	replies := a.followRelease(0) // the token has never held the lock

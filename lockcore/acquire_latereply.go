@@ -10,19 +10,19 @@ import "time"
 func (k *Lock) followLateReplies() {
 	a := k.attempt
 	for i := range a.ballots {
-		a.noteAbstention(i, &a.ballots[i].vote)
+		a.handleAbstention(i, &a.ballots[i].vote)
 	}
 	for _, e := range a.box.setHolder(k) {
-		k.noteLateReply(e)
+		k.handleLateReply(e)
 	}
 }
 
-// noteLateReply handles the reply of a node that the quorum did not need.
-func (k *Lock) noteLateReply(e event) {
+// handleLateReply handles the reply of a node that the quorum did not need.
+func (k *Lock) handleLateReply(e event) {
 	if e.pushed || e.vote.err != nil || e.vote.verdict == granted {
 		return
 	}
-	k.attempt.noteAbstention(e.node, &e.vote)
+	k.attempt.handleAbstention(e.node, &e.vote)
 	k.checkOtherHolder(e.node, e.vote.found)
 	if k.attempt.missed(e.node) && !k.fill.Swap(true) {
 		k.wakeAfter(0)
@@ -32,8 +32,8 @@ func (k *Lock) noteLateReply(e event) {
 	}
 }
 
-// noteAbstention starts the work that lets a node vote again, if its reply says that it cannot.
-func (a *attempt) noteAbstention(i int, v *vote) {
+// handleAbstention starts the work that lets a node vote again, if its reply says that it cannot.
+func (a *attempt) handleAbstention(i int, v *vote) {
 	switch {
 	case v.err != nil:
 	case v.verdict == uninitialized:

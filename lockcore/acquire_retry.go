@@ -18,11 +18,11 @@ type failure struct {
 type retryStep int
 
 const (
-	giveUp        retryStep = iota // no time is left, or another attempt would fail too; but see revotes
-	yield                          // queue again with the same ticket
-	rejoin                         // queue again with a new ticket
-	resume                         // queue again with the ticket from before an outage
-	probeUnmarked                  // ProbeResource on a new deployment: repeat as if each node had a marker
+	giveUp           retryStep = iota // no time is left, or another attempt would fail too; but see revotes
+	yield                             // queue again with the same ticket
+	rejoin                            // queue again with a new ticket
+	resume                            // queue again with the ticket from before an outage
+	testLockUnmarked                  // ProbeResource on a new deployment: repeat as if each node had a marker
 )
 
 // retrier makes the attempts of one acquisition, and decides when to stop. Its invariants are:
@@ -108,7 +108,7 @@ func (r *retrier) pauseAfter(ctx context.Context, a *attempt, failed *failure) e
 
 	r.limit = a.limit // a quarantine may have extended it
 	r.delay = a.delay
-	if failed.next == probeUnmarked {
+	if failed.next == testLockUnmarked {
 		r.withoutMarker = true
 		r.replaceToken()
 		return nil

@@ -93,11 +93,11 @@ func (r *rounds) apply(events []event, now time.Time) (handedOver bool) {
 	for _, e := range events {
 		a.apply(e, now)
 		if e.vote.verdict == quarantined {
-			a.locker.single.noteQuarantined(a)
+			a.locker.single.handleQuarantine(a)
 			a.locker.sawQuarantine(e.node)
 		}
 		if a.ballots[e.node].queued && a.ballots[e.node].isRefused() {
-			a.locker.handovers.noteQueued(e.node, a.entry)
+			a.locker.handovers.requestCheck(e.node, a.entry)
 		}
 		handedOver = handedOver || e.pushed && !a.ballots[e.node].slow
 	}
@@ -203,7 +203,7 @@ func (r *rounds) end(ctx context.Context, timedOut bool) *failure {
 	r.open = false
 	s := a.summarize(a.cfg.now(), timedOut)
 	if a.resource == ProbeResource && a.isNewDeployment(s.uninitialized) {
-		return &failure{next: probeUnmarked}
+		return &failure{next: testLockUnmarked}
 	}
 	if r.awaitMarkers(ctx, s) {
 		r.begin(ctx)
@@ -224,7 +224,7 @@ func (r *rounds) end(ctx context.Context, timedOut bool) *failure {
 	}
 
 	a.lastError = a.refusal(s)
-	a.delay.noteRefusal(a.lastError, a.cfg.now())
+	a.delay.recordRefusal(a.lastError, a.cfg.now())
 	a.cfg.observer.refused(ctx, &a.locker.reporter, a.resource, a.lastError)
 	if took > 0 {
 		return &failure{yield, a.tooLate(took)}

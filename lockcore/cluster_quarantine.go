@@ -44,7 +44,7 @@ func watchUptimes(n *node.Node, cfg *config) *youngPrimaries {
 		node.DriverOf(n).OnConnect(y.checkIn)
 	}
 	if n.Connections() > 0 {
-		y.note(0) // those connections have had no check-in
+		y.recordUptime(0) // those connections have had no check-in
 	}
 	return y
 }
@@ -58,13 +58,13 @@ func (y *youngPrimaries) checkIn(ctx context.Context, cn *redis.Conn) error {
 
 	seconds, unknown := strconv.ParseUint(infoField(info, "uptime_in_seconds"), 10, 32)
 	if unknown == nil || mayPass(err) {
-		y.note(time.Duration(seconds) * time.Second)
+		y.recordUptime(time.Duration(seconds) * time.Second)
 	}
 	return nil
 }
 
-// note takes a server's uptime, for which INFO counts the starts of seconds.
-func (y *youngPrimaries) note(uptime time.Duration) {
+// recordUptime takes a server's uptime, for which INFO counts the starts of seconds.
+func (y *youngPrimaries) recordUptime(uptime time.Duration) {
 	if uptime > singleLimit {
 		return
 	}

@@ -53,12 +53,12 @@ func TestWhatAClusterCosts(t *testing.T) {
 		option   lockcore.Option
 		want     time.Duration
 	}{
-		"new":            {want: 31 * time.Second},
-		"new, no wait":   {option: lockcore.WithoutWait(), want: 31 * time.Second},
-		"new, trusted":   {option: trusting},
-		"new, a probe":   {resource: lockcore.ProbeResource},
-		"a little older": {uptime: 20 * time.Second, want: 11 * time.Second},
-		"old":            {uptime: 31 * time.Second},
+		"new":              {want: 31 * time.Second},
+		"new, no wait":     {option: lockcore.WithoutWait(), want: 31 * time.Second},
+		"new, trusted":     {option: trusting},
+		"new, a test lock": {resource: lockcore.ProbeResource},
+		"a little older":   {uptime: 20 * time.Second, want: 11 * time.Second},
+		"old":              {uptime: 31 * time.Second},
 	} {
 		playRestarts(t, 1, nil, func(s *scene) {
 			s.nodes[0].restart(noData)

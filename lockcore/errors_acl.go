@@ -61,8 +61,8 @@ func countDenied(nodes []NodeError) int {
 	return denied
 }
 
-// noteMarkerReply records whether the node has refused to write its marker, for a reason that waiting does not change.
-func (v voter) noteMarkerReply(err error) {
+// recordMarkerReply records whether the node has refused to write its marker, for a reason that waiting does not change.
+func (v voter) recordMarkerReply(err error) {
 	switch node.Classify(err) {
 	case node.Forbidden, node.Refused:
 		v.markerRefusal.Store(&err)

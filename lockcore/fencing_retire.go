@@ -79,8 +79,8 @@ func (u *usedNames) all() map[string]int64 {
 	return all
 }
 
-// noteUse records that a lock or an attempt has ended, and has counted up to fence.
-func (l *Locker) noteUse(key string, fence int64) {
+// recordUse records that a lock or an attempt has ended, and has counted up to fence.
+func (l *Locker) recordUse(key string, fence int64) {
 	if fence == 0 || l.cfg.durable {
 		return
 	}
@@ -110,12 +110,12 @@ func (l *Locker) retireAll() {
 // when the node does not reply: a counter that stays expires with the retention.
 func (l *Locker) retire(v voter, idle map[string]int64, how retirement, batch int) {
 	replies := make(chan error, batch)
-	probe := Key(l.cfg.prefix, ProbeResource)
+	testLockKey := Key(l.cfg.prefix, ProbeResource)
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(idle)), batch) {
 		for _, key := range keys {
 			e := &entry{keys: lockKeys(l.cfg.prefix, key)}
 			c := e.call(retireScript, idle[key], int64(how))
-			if key == probe {
+			if key == testLockKey {
 				c.numbers[1] = int64(discardCounter)
 			}
 			c.floor = v.floor.keyFor(key)

@@ -325,12 +325,12 @@ func TestCloseRetiresCounters(t *testing.T) {
 	})
 }
 
-func TestTheProbeLeavesNothing(t *testing.T) {
+func TestDoctorsTestLockLeavesNothing(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 2, 3} {
 		playUnused(t, nodes, nil, func(s *scene) {
 			k, err := s.skewed(time.Second).Acquire(background, lockcore.ProbeResource)
-			s.is("the probe", err, nil)
+			s.is("the test lock", err, nil)
 			s.is("its renewal", k.Extend(background), nil)
 			s.is("its release", k.Release(background), nil)
 			s.exit()

@@ -81,7 +81,7 @@ func lateRenewalShortensTheReceiversLease(s *scene) bool {
 	return s.granted("job", 0) && received.Valid()
 }
 
-// losesToALateHandover has a Locker hear again of the grant of a lock, and reports whether that frees it.
+// losesToALateHandover has a Locker receive the grant of a lock again, and reports whether that frees it.
 func (s *scene) losesToALateHandover(l *lockcore.Locker, k *lockcore.Lock) bool {
 	l.Hear(0, fmt.Sprintf("granted +%d %s %s", k.Fence(), k.Token(), k.Key()))
 	time.Sleep(100 * time.Millisecond)

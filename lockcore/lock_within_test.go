@@ -62,7 +62,7 @@ type spans struct {
 	seen []any
 }
 
-func (s *spans) note(ctx context.Context) {
+func (s *spans) record(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.seen = append(s.seen, ctx.Value(valueKey{}))
@@ -83,7 +83,7 @@ func (s *spans) DialHook(next redis.DialHook) redis.DialHook {
 func (s *spans) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		if runsScript(cmd) {
-			s.note(ctx)
+			s.record(ctx)
 		}
 		return next(ctx, cmd)
 	}
@@ -92,7 +92,7 @@ func (s *spans) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 func (s *spans) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(ctx context.Context, cmds []redis.Cmder) error {
 		if slices.ContainsFunc(cmds, runsScript) {
-			s.note(ctx)
+			s.record(ctx)
 		}
 		return next(ctx, cmds)
 	}

@@ -200,7 +200,7 @@ func TestBorrowedClientRunsEachHookOnce(t *testing.T) {
 	d := deploy(t, lab.Process, 1)
 	c := d.programClients(t, redis.Options{PipelinePoolSize: -1})[0]
 	var seen []string
-	noting := func(hook string) programHook {
+	recording := func(hook string) programHook {
 		return func(cmds []redis.Cmder, send func() error) error {
 			for _, cmd := range cmds {
 				if cmd.Name() == "hello" || cmd.Name() == "incr" {
@@ -217,14 +217,14 @@ func TestBorrowedClientRunsEachHookOnce(t *testing.T) {
 		}
 		seen = nil
 	}
-	c.AddHook(noting("early"))
+	c.AddHook(recording("early"))
 	n, err := node.FromClient(c, node.ClientOptions{Timeout: time.Minute, DialTimeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer n.Close()
-	c.AddHook(noting("late"))
-	n.Client().AddHook(noting("node"))
+	c.AddHook(recording("late"))
+	n.Client().AddHook(recording("node"))
 	const setup, command = "early hello, late hello, node hello", "early incr, late incr, node incr"
 
 	expect("a command", command+", "+setup, n.Client().Incr(background, "k").Err())

@@ -39,9 +39,9 @@ func (h *nodeHealth) ofShard(server *node.Node) *nodeHealth {
 	return newNodeHealth(h.name+" ("+server.Addr()+")", h.observers)
 }
 
-// note takes the result of a request. Most error replies show neither state: a full server rejects
+// update takes the result of a request. Most error replies show neither state: a full server rejects
 // acquisitions and accepts renewals, so it would fail and return all the time.
-func (h *nodeHealth) note(sent time.Time, err error) {
+func (h *nodeHealth) update(sent time.Time, err error) {
 	if h == nil || isClientClosed(err) {
 		return
 	}

@@ -311,7 +311,7 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 	// wait for a connection, and making one.
 	ctx, err := p.connect(pl.limit.start(carried(fresh), start, limit), start)
 	if err != nil {
-		p.health.note(start, err)
+		p.health.update(start, err)
 		for _, c := range fresh {
 			c.done("", false, err)
 		}
@@ -324,7 +324,7 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 	}
 	p.exec(ctx, pl, pl.batches)
 	p.observe(start, time.Now(), !node.Classify(pl.batches[0].cmd.Err()).Unanswered())
-	p.health.note(start, pl.batches[0].cmd.Err())
+	p.health.update(start, pl.batches[0].cmd.Err())
 
 	if len(fresh) == 1 && pl.batches[0].cmd.Err() == nil {
 		p.reopen(pl)

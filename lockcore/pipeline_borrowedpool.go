@@ -16,9 +16,9 @@ import (
 // only if the first command of a request gets READONLY, so each idle connection would fail at least one request.
 
 const (
-	// probePause is the least time between two attempts to leave a replica. Rejected calls wait for the next
+	// movePause is the least time between two attempts to leave a replica. Rejected calls wait for the next
 	// attempt, so it also slows down callers that retry at once.
-	probePause = 100 * time.Millisecond
+	movePause = 100 * time.Millisecond
 	// blindDrainPause is the least time between two drains while the address cannot be checked, as when
 	// only the program's hooks can connect.
 	blindDrainPause = 2 * time.Second
@@ -58,7 +58,7 @@ func newBorrowedPool(v voter, b *background) *borrowedPool {
 func (p *pipeliner) resendToPrimary(ctx context.Context, pl *pipeline, batches []*scriptBatch) {
 	for range maxReplicaResends {
 		batches = rejectedByReplica(batches)
-		if len(batches) == 0 || !p.borrowedPool.leaveReplica(ctx, batches[0].calls[0].probeKey()) {
+		if len(batches) == 0 || !p.borrowedPool.leaveReplica(ctx, batches[0].calls[0].allowedKey()) {
 			return
 		}
 		for _, b := range batches {
@@ -79,16 +79,16 @@ func rejectedByReplica(batches []*scriptBatch) (rejected []*scriptBatch) {
 	return rejected
 }
 
-// probeKey returns one of the call's keys, because an ACL that allows the call allows that key.
-func (c *call) probeKey() any {
+// allowedKey returns one of the call's keys, because an ACL that allows the call allows that key.
+func (c *call) allowedKey() any {
 	if c.entry != nil {
 		return c.entry.keys[3]
 	}
 	return c.args[1] // Every script has a key.
 }
 
-// probe sends a write that changes nothing. A replica rejects it all the same.
-func probe(ctx context.Context, client *redis.Client, key any) error {
+// sendNoopWrite sends a write that changes nothing. A replica rejects it all the same.
+func sendNoopWrite(ctx context.Context, client *redis.Client, key any) error {
 	return client.Do(ctx, "hdel", key, "dlock probe").Err()
 }
 
@@ -119,7 +119,7 @@ func (p *borrowedPool) joinMove(key any) *poolMove {
 
 func (p *borrowedPool) run(move *poolMove, pause time.Duration, key any) {
 	time.Sleep(pause)
-	if p.isDrainDue(p.probeAddress(key)) {
+	if p.isDrainDue(p.checkAddress(key)) {
 		p.drain(key)
 		p.drainedAt = time.Now()
 		move.drained = true
@@ -128,28 +128,28 @@ func (p *borrowedPool) run(move *poolMove, pause time.Duration, key any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.current = nil
-	p.notBefore = time.Now().Add(probePause)
+	p.notBefore = time.Now().Add(movePause)
 	close(move.done)
 }
 
-// isDrainDue takes the result of probeAddress. A pool that is drained too early only fills up with
+// isDrainDue takes the result of checkAddress. A pool that is drained too early only fills up with
 // new connections to the replica.
-func (p *borrowedPool) isDrainDue(probed error) bool {
-	isPrimary := probed == nil || redis.HasErrorPrefix(probed, "WRONGTYPE")
+func (p *borrowedPool) isDrainDue(result error) bool {
+	isPrimary := result == nil || redis.HasErrorPrefix(result, "WRONGTYPE")
 	if isPrimary {
 		return true
 	}
-	return node.Classify(probed) != node.Replica && time.Since(p.drainedAt) >= blindDrainPause
+	return node.Classify(result) != node.Replica && time.Since(p.drainedAt) >= blindDrainPause
 }
 
-// probeAddress sends a probe on a new connection. It needs another client,
+// checkAddress sends the no-op write on a new connection. It needs another client,
 // since a pool does not dial while it has idle connections.
-func (p *borrowedPool) probeAddress(key any) error {
+func (p *borrowedPool) checkAddress(key any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), p.timeout)
 	defer cancel()
 	fresh := redis.NewClient(loginOptions(p.client, p.timeout))
 	defer fresh.Close()
-	return node.CatchHugeReply(func() error { return probe(ctx, fresh, key) })
+	return node.CatchHugeReply(func() error { return sendNoopWrite(ctx, fresh, key) })
 }
 
 // loginOptions connect and log in as a client does, but only once.
@@ -181,13 +181,13 @@ func loginOptions(client *redis.Client, timeout time.Duration) *redis.Options {
 	}
 }
 
-// drain makes go-redis discard the idle connections that lead to a replica. It probes them all at once:
+// drain makes go-redis discard the idle connections that lead to a replica. It writes on all of them at once:
 // one after the other, a large pool on a slow link would outlast a lease.
 func (p *borrowedPool) drain(key any) {
-	var probes sync.WaitGroup
+	var writes sync.WaitGroup
 	for range p.client.PoolStats().IdleConns {
 		// The node limits the time of each command.
-		probes.Go(func() { _ = probe(context.Background(), p.client, key) })
+		writes.Go(func() { _ = sendNoopWrite(context.Background(), p.client, key) })
 	}
-	probes.Wait()
+	writes.Wait()
 }

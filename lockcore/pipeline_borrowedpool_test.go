@@ -155,7 +155,7 @@ func TestServersBorrowedPoolIsKeptUntilTheAddressFollows(t *testing.T) {
 	}
 
 	e.MoveAddress()
-	labtest.Eventually(t, "the last probe", func() bool {
+	labtest.Eventually(t, "the last no-op write", func() bool {
 		pool := e.locker.voters[0].pipeliner.borrowedPool
 		pool.mu.Lock()
 		defer pool.mu.Unlock()

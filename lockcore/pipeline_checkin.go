@@ -65,7 +65,7 @@ func (g *restartGuard) verifyCheckIn(checkIn *redis.Cmd, batches []*scriptBatch)
 		g.rejectHarmless(batches, err)
 	}
 	if run, err := checkIn.Text(); err == nil {
-		g.locker.voters[g.node].noteRun(run)
+		g.locker.voters[g.node].recordRun(run)
 	} else if slices.ContainsFunc(batches, func(b *scriptBatch) bool { return b.cmd.Err() == nil }) {
 		g.unchecked.Store(new(time.Now()))
 	}
@@ -89,7 +89,7 @@ func (g *restartGuard) verifyPipeline(checkIn *redis.Cmd, batches []*scriptBatch
 
 	switch {
 	case err == nil && run != "":
-		l.voters[g.node].noteRun(run)
+		l.voters[g.node].recordRun(run)
 	case mayPass(err):
 		failUnchecked(batches, err)
 	}

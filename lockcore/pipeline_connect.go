@@ -37,11 +37,11 @@ func (p *pipeliner) mayLogInLate() bool {
 }
 
 // standIn returns the watch's connection while that stands in for the pool, and otherwise nil. s may be nil.
-func (s *singleServer) standIn() *node.Tether {
+func (s *singleServer) standIn() *node.DedicatedConn {
 	if s == nil {
 		return nil
 	}
-	t := s.watch.tether.Load()
+	t := s.watch.conn.Load()
 	if !t.StandsIn() {
 		return nil
 	}

@@ -148,7 +148,7 @@ func (l *Locker) consultWitnesses(i int, q quarantine, following time.Duration) 
 
 	if l.isLong(q.left) {
 		failure := l.recoverLeases(i, q, following)
-		l.noteObstacle(i, failure)
+		l.syncObstacle(i, failure)
 		if failure != nil {
 			return failure
 		}

@@ -46,9 +46,9 @@ func (o *Obstacle) Error() string {
 		o.Keys)
 }
 
-// noteObstacle stores, deletes or reads the obstacle of node i after a recovery. failure is nil if
+// syncObstacle stores, deletes or reads the obstacle of node i after a recovery. failure is nil if
 // that has succeeded. Errors are ignored: only messages depend on this.
-func (l *Locker) noteObstacle(i int, failure error) {
+func (l *Locker) syncObstacle(i int, failure error) {
 	ctx, cancel := context.WithTimeout(context.Background(), l.slowest())
 	defer cancel()
 

@@ -61,7 +61,7 @@ func (r *rounds) afterRefusal(s roundSummary) *failure {
 		return &failure{giveUp, a.lastError}
 	}
 
-	l.single.noteWaiter(a.cfg)
+	l.single.watchForWaiter(a.cfg)
 	r.extendForQuarantine()
 	if a.reached() >= l.quorum {
 		if a.queue.hasOlderTicket() {

@@ -18,18 +18,18 @@ type gap int64
 const (
 	noGap    gap = 0
 	dueGap   gap = 1 // since clients of other kinds are about
-	probeGap gap = 2 // to find out whether there are any, if a dlock client waits
+	trialGap gap = 2 // to find out whether there are any, if a dlock client waits
 )
 
 const (
 	// One in gapShare releases leaves a gap while clients of other kinds are present. Such a client
 	// gets the lock in each gap if it polls often enough.
 	gapShare = 4
-	// A lock that always has waiters is probed once per lastProbe. A Locker that has only recently met
-	// contention probes more often, starting at once per firstProbe: a fleet that migrates from another
+	// A lock that always has waiters gets a trial gap once per lastTrialPeriod. A Locker that has only recently met
+	// contention leaves one more often, starting at once per firstTrialPeriod: a fleet that migrates from another
 	// library has clients of both kinds from the beginning.
-	firstProbe = 80 * time.Millisecond
-	lastProbe  = firstProbe << 5 // 2.56 s
+	firstTrialPeriod = 80 * time.Millisecond
+	lastTrialPeriod  = firstTrialPeriod << 5 // 2.56 s
 )
 
 // gap decides on the gap behind this lock.
@@ -54,15 +54,15 @@ func (k *Lock) gap() gap {
 	}
 
 	age := elapsed(*since, now)
-	period := firstProbe
-	for period < lastProbe && 2*period <= age {
+	period := firstTrialPeriod
+	for period < lastTrialPeriod && 2*period <= age {
 		period *= 2
 	}
 	// Not all resources have theirs at the same moment.
 	phase := int64(crc32.ChecksumIEEE([]byte(k.resource)))
 	turn := func(t time.Time) int64 { return (t.UnixNano() + phase) / int64(period) }
-	if age >= firstProbe && turn(now) != turn(k.granted) {
-		return probeGap
+	if age >= firstTrialPeriod && turn(now) != turn(k.granted) {
+		return trialGap
 	}
 	return noGap
 }

@@ -24,7 +24,7 @@ type handoverListener struct {
 	// servers of a cluster, shards has this state.
 	ready  []atomic.Bool
 	shards sync.Map // from *node.Node to *atomic.Bool
-	// queued[i] has the key of a queue that a waiter has joined on node i, see noteQueued.
+	// queued[i] has the key of a queue that a waiter has joined on node i, see requestCheck.
 	queued []chan string
 	// places[i] is that of the subscription on node i. Only a single server has it vacated.
 	places []place

@@ -19,8 +19,8 @@ const (
 // subscribedStep reads no key. It declares the queue's, by which a proxy selects the server.
 var subscribedStep = stepOf(2, "subscribed")
 
-// noteQueued has the subscription on a node checked, since the node has queued an entry's token.
-func (h *handoverListener) noteQueued(node int, e *entry) {
+// requestCheck has the subscription on a node checked, since the node has queued an entry's token.
+func (h *handoverListener) requestCheck(node int, e *entry) {
 	select {
 	case h.queued[node] <- e.keys[subscribedStep.key]:
 	default: // a check is due already

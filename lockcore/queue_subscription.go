@@ -59,8 +59,8 @@ type outage struct {
 	pausesDue int // one for each connection that was attempted in vain
 }
 
-// noteError reports whether the error is an isolated one, after which the subscription reconnects at once.
-func (o *outage) noteError() (isIsolated bool) {
+// recordError reports whether the error is an isolated one, after which the subscription reconnects at once.
+func (o *outage) recordError() (isIsolated bool) {
 	now := time.Now()
 	isIsolated = o.since.IsZero() && now.Sub(o.lastError) >= resubscribePause
 	o.since = cmp.Or(o.since, now)
@@ -100,7 +100,7 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, o 
 	})
 	x.requested.Store(true)
 	if err := sub.Subscribe(ctx, s.channel); err != nil {
-		o.noteError()
+		o.recordError()
 		o.pausesDue = 1
 		return !isClientClosed(err)
 	}
@@ -129,7 +129,7 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, o 
 			if ctx.Err() != nil || isClientClosed(err) {
 				return ctx.Err() != nil
 			}
-			isIsolated := o.noteError()
+			isIsolated := o.recordError()
 			// The monitor repeats a rejected request on the same connection.
 			isRejectedRequest := refusal && x.requested.Swap(false)
 			if isIsolated || isRejectedRequest {
@@ -161,24 +161,24 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool, o 
 	}
 }
 
-// monitor returns when the server has not replied to a probe in time, or ctx ends.
+// monitor returns when the server has not replied to a PING or SUBSCRIBE in time, or ctx ends.
 func (s subscription) monitor(ctx context.Context, sub *redis.PubSub, x *exchange) {
 	timer := time.NewTimer(pingAfter)
 	defer timer.Stop()
-	for probed := false; ; {
+	for awaitsReply := false; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-x.replied:
-			probed = false
+			awaitsReply = false
 			timer.Reset(pingAfter)
 		case <-timer.C:
-			if probed {
+			if awaitsReply {
 				return
 			}
-			probed = true
+			awaitsReply = true
 			x.requested.Store(true)
-			// A probe that cannot be sent gets no reply, so its error adds nothing.
+			// A command that cannot be sent gets no reply, so its error adds nothing.
 			if x.subscribed.Load() {
 				_ = sub.Ping(ctx)
 			} else {

@@ -54,16 +54,16 @@ func (l *Locker) readClocks() {
 			done: func(reply string, _ bool, err error) {
 				r := replyReader{rest: reply}
 				if there := time.UnixMicro(r.int()); err == nil && r.err == nil {
-					c.note(i, there.Sub(l.cfg.now()), there.Sub(sent))
+					c.update(i, there.Sub(l.cfg.now()), there.Sub(sent))
 				}
 			},
 		})
 	}
 }
 
-// note records that node i's clock is ahead of ours by something between least and most. The
+// update records that node i's clock is ahead of ours by something between least and most. The
 // estimate moves as little as possible, so it stays 0 where the clocks agree.
-func (c *nodeClocks) note(i int, least, most time.Duration) {
+func (c *nodeClocks) update(i int, least, most time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.leads[i] = min(max(c.leads[i], least), most)

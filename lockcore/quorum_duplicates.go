@@ -71,8 +71,8 @@ func (s *serverSet) areSeparate(nodes []int) bool {
 	return true
 }
 
-// noteRun records the run ID of the server that node i leads to, before any of its replies counts.
-func (s *serverSet) noteRun(i int, run string) {
+// recordRun records the run ID of the server that node i leads to, before any of its replies counts.
+func (s *serverSet) recordRun(i int, run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if run == "" || run == s.runs[i] {
@@ -101,7 +101,7 @@ func (s *serverSet) compareRuns(i int) {
 	delete(s.sameAs, i)
 }
 
-func (s *serverSet) noteSeparate(nodes []int) {
+func (s *serverSet) markSeparate(nodes []int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.areSeparate(nodes) {
@@ -115,7 +115,7 @@ func (s *serverSet) noteSeparate(nodes []int) {
 	s.update()
 }
 
-func (s *serverSet) noteSame(i, original int) {
+func (s *serverSet) markDuplicate(i, original int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	first, isDuplicate := s.sameAs[original]
@@ -194,7 +194,7 @@ func (l *Locker) compareServers(ctx context.Context, nodes []int, limit time.Dur
 	}
 
 	var separate []int
-	defer func() { l.servers.noteSeparate(separate) }()
+	defer func() { l.servers.markSeparate(separate) }()
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
 	for range nodes {
@@ -207,7 +207,7 @@ func (l *Locker) compareServers(ctx context.Context, nodes []int, limit time.Dur
 			delete(unanswered, r.node)
 			writer, err := strconv.Atoi(r.text)
 			if err == nil && writer != r.node && slices.Contains(nodes, writer) {
-				l.servers.noteSame(r.node, writer)
+				l.servers.markDuplicate(r.node, writer)
 			} else if !mayPass(r.err) {
 				separate = append(separate, r.node)
 			}
@@ -220,8 +220,8 @@ func (l *Locker) compareServers(ctx context.Context, nodes []int, limit time.Dur
 	return unanswered
 }
 
-// noteCreators records that the nodes which have created the attempt's entry are separate servers.
-func (a *attempt) noteCreators() {
+// markCreatorsSeparate records that the nodes which have created the attempt's entry are separate servers.
+func (a *attempt) markCreatorsSeparate() {
 	if a.locker.servers.allSeparate.Load() {
 		return
 	}
@@ -231,12 +231,12 @@ func (a *attempt) noteCreators() {
 			creators = append(creators, i)
 		}
 	}
-	a.locker.servers.noteSeparate(creators)
+	a.locker.servers.markSeparate(creators)
 }
 
 // separateVotes returns those of a quorum's votes that come from separate servers, and turns the others into errors.
 func (a *attempt) separateVotes(ctx context.Context, votes []int) []int {
-	a.noteCreators()
+	a.markCreatorsSeparate()
 	if a.locker.servers.allSeparate.Load() {
 		return votes
 	}

@@ -23,7 +23,7 @@ type listCheck struct {
 
 func (c *listCheck) awaitsAllNodes() bool { return !c.hasGranted.Load() || c.sawOtherList.Load() }
 
-func (c *listCheck) noteGrant() {
+func (c *listCheck) markGranted() {
 	if !c.hasGranted.Load() { // a write by every caller would make them contend
 		c.hasGranted.Store(true)
 	}

@@ -27,7 +27,7 @@ type quarantineDelay struct {
 	since time.Time // of the last refusal, if a quarantine caused it
 }
 
-func (d *quarantineDelay) noteRefusal(refusal error, now time.Time) {
+func (d *quarantineDelay) recordRefusal(refusal error, now time.Time) {
 	*d = quarantineDelay{ended: d.at(now)}
 	if _, isQuarantine := quarantineLeft(refusal); isQuarantine {
 		d.since = now

@@ -59,7 +59,7 @@ func (l *Locker) retryRelease(i int, e *entry, fence int64, late time.Duration, 
 		if pending != nil {
 			l.single.reinstateForRelease(pending.lock, a, func() { send(report) }, report)
 			a = <-answers
-			pending.noteLater(i, a)
+			pending.keepLaterReply(i, a)
 		}
 		if !mayPass(a.err) {
 			return
@@ -133,8 +133,8 @@ func (r *pendingRelease) isWorthAwaiting(round roundResult) bool {
 	return retried > 0 && round.ours+round.no+retried >= r.attempt.locker.quorum
 }
 
-// noteLater keeps a reply that is not part of the round, unless that has released the lock.
-func (r *pendingRelease) noteLater(i int, a answer) {
+// keepLaterReply keeps a reply that is not part of the round, unless that has released the lock.
+func (r *pendingRelease) keepLaterReply(i int, a answer) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.round.ours >= r.attempt.locker.quorum {

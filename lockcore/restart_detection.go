@@ -41,7 +41,7 @@ func (l *Locker) checkIn(ctx context.Context, server redis.Cmdable, v voter) err
 		return nil
 	}
 
-	v.noteRun(run)
+	v.recordRun(run)
 	if isReplica(info) {
 		return errReplica
 	}
@@ -60,9 +60,9 @@ func isReplica(info string) bool { return infoField(info, "role") == "slave" }
 // checksIn reports whether the Locker must know which run of a server it talks to.
 func (l *Locker) checksIn(v voter) bool { return !v.alone || l.marker != "" }
 
-func (v voter) noteRun(run string) {
+func (v voter) recordRun(run string) {
 	if v.run.seen.Load() != run {
-		v.servers.noteRun(v.index, run) // first, since other connections skip it after the next line
+		v.servers.recordRun(v.index, run) // first, since other connections skip it after the next line
 		v.run.seen.Store(run)
 	}
 }

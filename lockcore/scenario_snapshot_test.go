@@ -242,8 +242,8 @@ type tornWaiter struct {
 // queueWrite matches ZADD with its key, score and member.
 var queueWrite = regexp.MustCompile(`\r\nZADD\r\n(?:\$\d+\r\n\S+\r\n){2}\$\d+\r\n([^\r]+)\r\n`)
 
-// noteTornWaiters records the waiters of the unfinished transaction at the end of node i's append-only file.
-func (h *history) noteTornWaiters(i int, file string) error {
+// recordTornWaiters records the waiters of the unfinished transaction at the end of node i's append-only file.
+func (h *history) recordTornWaiters(i int, file string) error {
 	commands, err := os.ReadFile(file)
 	if err != nil {
 		return err
@@ -289,7 +289,7 @@ func (h *history) restartFromSnapshot(i int, share float64, down time.Duration) 
 	if err := os.Truncate(file, info.Size()-lost); err != nil {
 		return err
 	}
-	if err := h.noteTornWaiters(i, file); err != nil {
+	if err := h.recordTornWaiters(i, file); err != nil {
 		return err
 	}
 	h.pause(down)

@@ -79,7 +79,7 @@ func readScript(file string) string {
 
 func newScript(assemble func() string) *luaScript {
 	s := &luaScript{assemble: assemble}
-	rig.NoteScript(func() (hash, source string) { return s.load().hash, s.source })
+	rig.RegisterScript(func() (hash, source string) { return s.load().hash, s.source })
 	return s
 }
 

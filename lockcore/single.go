@@ -16,7 +16,7 @@ import (
 //   - checkIn for a new connection, and exec for a pipeline, stop the grants of a restarted server (single_checkin.go).
 //   - follow and awaitMarking begin, waive and end its quarantine (single_quarantine.go, single_margins.go).
 //   - renew and reinstateForRelease put a holder's entry back (single_reinstate.go).
-//   - noteHolder and noteWaiter start the watch, by which a Locker notices a restart at once (single_restartwatch.go).
+//   - watchForHolder and watchForWaiter start the watch, by which a Locker notices a restart at once (single_restartwatch.go).
 //
 // The models single, starting, loading, reinstate and replaced check the rules.
 
@@ -77,8 +77,8 @@ type singleServer struct {
 	known runID
 	// latest is the run that has last checked in.
 	latest runID
-	// isProbing is set for the Locker of a probe, whose TTL says nothing about the locks in use.
-	isProbing atomic.Bool
+	// isForTestLock is set for the Locker of dlock doctor --probe, whose TTL says nothing about the locks in use.
+	isForTestLock atomic.Bool
 
 	watch      serverWatch
 	need       subscriptionNeed
@@ -120,15 +120,15 @@ func (s *singleServer) become(next serverState) {
 // omitsMarker reports whether scripts are to be sent without the marker. s may be nil.
 func (s *singleServer) omitsMarker() bool { return s != nil && s.state().omitsMarker() }
 
-// noteHolder is for a lock that has just been granted or attached. s may be nil.
-func (s *singleServer) noteHolder(k *Lock) {
+// watchForHolder is for a lock that has just been granted or attached. s may be nil.
+func (s *singleServer) watchForHolder(k *Lock) {
 	if s == nil {
 		return
 	}
 	if k.attempt.adopted {
 		s.locker.sawMarker(k.cfg.ttl) // as the reply to an acquire would have shown
 	} else {
-		k.noteConfirmation(s.votingRun())
+		k.recordConfirmation(s.votingRun())
 	}
 	if k.attempt.shared && k.cfg.wait > 0 {
 		s.requestSubscription() // only a request that queues leaves the gaps to other libraries
@@ -137,20 +137,20 @@ func (s *singleServer) noteHolder(k *Lock) {
 	s.watch.start(k.cfg)
 }
 
-// noteWaiter is for an acquisition that has been refused, and waits. s may be nil.
-func (s *singleServer) noteWaiter(cfg *config) {
+// watchForWaiter is for an acquisition that has been refused, and waits. s may be nil.
+func (s *singleServer) watchForWaiter(cfg *config) {
 	if s != nil {
 		s.requestSubscription()
 		s.watch.start(cfg)
 	}
 }
 
-// noteQuarantined is for an acquisition that has met a quarantine. s may be nil.
-func (s *singleServer) noteQuarantined(a *attempt) {
+// handleQuarantine is for an acquisition that has met a quarantine. s may be nil.
+func (s *singleServer) handleQuarantine(a *attempt) {
 	switch {
 	case s == nil:
 	case a.resource == ProbeResource:
-		s.isProbing.Store(true)
+		s.isForTestLock.Store(true)
 	default:
 		s.locker.sawMarker(a.cfg.ttl) // a lost lease may have had this TTL, which no witness can report
 	}
@@ -165,7 +165,7 @@ func (s *singleServer) longestLease() time.Duration { return min(s.longestKnownT
 // longestKnownTTL is that of this Locker and of the markers that it has seen.
 func (s *singleServer) longestKnownTTL() time.Duration {
 	longest := time.Duration(s.locker.longest.Load())
-	if longest == 0 || !s.isProbing.Load() {
+	if longest == 0 || !s.isForTestLock.Load() {
 		longest = max(longest, s.locker.cfg.ttl)
 	}
 	return longest

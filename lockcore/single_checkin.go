@@ -40,7 +40,7 @@ type refusal struct {
 	at    time.Time
 }
 
-// checkInConn is where a check-in runs. A [node.Tether] is one.
+// checkInConn is where a check-in runs. A [node.DedicatedConn] is one.
 type checkInConn interface {
 	Eval(source string, keys []string, args ...any) (string, error)
 	Info() (string, error)
@@ -60,14 +60,14 @@ func (c clientConn) Info() (string, error) { return c.server.Info(c.ctx).Result(
 
 // watchConn is the checkInConn of the watch, whose login may have included the first script of a check-in.
 type watchConn struct {
-	*node.Tether
+	*node.DedicatedConn
 	first *redis.Cmd // nil if it was not sent, or has been returned
 }
 
 func (c *watchConn) Eval(source string, keys []string, args ...any) (string, error) {
 	first := c.first
 	if first == nil {
-		return c.Tether.Eval(source, keys, args...)
+		return c.DedicatedConn.Eval(source, keys, args...)
 	}
 	c.first = nil
 	return first.Text()
@@ -99,13 +99,13 @@ func (s *singleServer) checkIn(conn checkInConn) error {
 
 	switch {
 	case err != nil:
-		return s.noteFailedCheckIn(err)
+		return s.handleFailedCheckIn(err)
 	case keys == nil:
 		s.rejectMarker()
 	default:
 		s.become(stateMarkerInUse)
 	}
-	s.noteRun(run)
+	s.handleRun(run)
 	return nil
 }
 
@@ -144,8 +144,8 @@ func (s *singleServer) markedRun() string {
 	return known
 }
 
-// noteFailedCheckIn returns the error with which the connection is to fail, or nil if it stays.
-func (s *singleServer) noteFailedCheckIn(err error) error {
+// handleFailedCheckIn returns the error with which the connection is to fail, or nil if it stays.
+func (s *singleServer) handleFailedCheckIn(err error) error {
 	switch node.Classify(err) {
 	case node.Forbidden:
 		s.become(stateCheckInDenied)
@@ -160,8 +160,8 @@ func (s *singleServer) noteFailedCheckIn(err error) error {
 	return passRefusal(err) // also that of a sentinel, which runs no scripts
 }
 
-// noteRun takes the result of a check-in. Another run is reviewed at once, and asked for the locks that are held.
-func (s *singleServer) noteRun(run string) {
+// handleRun takes the result of a check-in. Another run is reviewed at once, and asked for the locks that are held.
+func (s *singleServer) handleRun(run string) {
 	if run == "" {
 		return
 	}
@@ -179,7 +179,7 @@ func (s *singleServer) noteRun(run string) {
 		s.known.seen.Store(run)
 	case s.omitsMarker(): // there is nothing to review
 		s.known.seen.Store(run)
-		s.watch.noteReview()
+		s.watch.signalReviewed()
 	default:
 		s.locker.sawQuarantine(0)
 	}
@@ -238,12 +238,12 @@ func (s *singleServer) verifyCheckIn(checkIn *redis.Cmd, sentIn serverState, bat
 		// A proxy sends a script without keys to any of its shards, so another run ID shows no change.
 	case err == nil:
 		s.become(stateMarkerInUse)
-		s.noteRun(run)
+		s.handleRun(run)
 	case rejectsMarker(err):
 		s.rejectMarker()
 	case mayPass(err):
 		s.become(stateUnchecked)
-		_ = s.noteFailedCheckIn(err) // the pool decides on the connection
+		_ = s.handleFailedCheckIn(err) // the pool decides on the connection
 		failUnchecked(batches, err)
 	case node.Classify(err) == node.Forbidden:
 		s.become(stateCheckInDenied)

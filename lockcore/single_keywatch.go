@@ -65,12 +65,12 @@ func (w *keyWatch) held(keys []string) (locks []*Lock) {
 // trackedKeys is a keyWatch on one connection.
 type trackedKeys struct {
 	watch    *keyWatch
-	tether   *node.Tether
+	conn     *node.DedicatedConn
 	renewals *earlyRenewals
 }
 
 // trackOn has all locks read on a new connection.
-func (w *keyWatch) trackOn(t *node.Tether, renewals *earlyRenewals) trackedKeys {
+func (w *keyWatch) trackOn(t *node.DedicatedConn, renewals *earlyRenewals) trackedKeys {
 	w.markAllUnread()
 	return trackedKeys{w, t, renewals}
 }
@@ -91,7 +91,7 @@ func (t trackedKeys) readAdded() {
 }
 
 func (t trackedKeys) readInvalidated() {
-	keys, all := t.tether.TakeInvalidated()
+	keys, all := t.conn.TakeInvalidated()
 	if all {
 		t.watch.markAllUnread()
 		return
@@ -106,7 +106,7 @@ func (t trackedKeys) read(keys []string) {
 		for _, k := range locks {
 			names = append(names, k.Key())
 		}
-		for i, value := range t.tether.Track(names) {
+		for i, value := range t.conn.Track(names) {
 			if value != locks[i].attempt.entry.token {
 				t.renewals.add(locks[i])
 			}

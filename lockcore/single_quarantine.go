@@ -104,7 +104,7 @@ func (s *singleServer) review() (left time.Duration, err error) {
 	}
 	if err == nil && left != reviewAgain {
 		s.known.seen.Store(seen.run)
-		s.watch.noteReview()
+		s.watch.signalReviewed()
 	}
 	return left, err
 }

@@ -22,7 +22,7 @@ var errUnsuspended = errors.New("lacks the lock, and has rejected the restart ch
 // renew is renewOn for a single server.
 func (s *singleServer) renew(k *Lock, e *entry, attaching bool, done func(answer)) {
 	s.voter().extend(e, k.Fence(), false, func(a answer) {
-		s.noteReply(k, a)
+		s.recordReply(k, a)
 
 		// A token alone, as in Attach, may have been released long ago.
 		if attaching || !s.mayHaveLost(k, a) {
@@ -44,14 +44,14 @@ func (s *singleServer) renew(k *Lock, e *entry, attaching bool, done func(answer
 	})
 }
 
-// noteReply remembers which run of the server has confirmed the entry. If that run lacks it later, it was deleted.
-func (s *singleServer) noteReply(k *Lock, a answer) {
+// recordReply remembers which run of the server has confirmed the entry. If that run lacks it later, it was deleted.
+func (s *singleServer) recordReply(k *Lock, a answer) {
 	switch {
 	case a.err != nil || a.standing != isOurs:
 	case a.abstains:
-		k.noteConfirmation(a.run)
+		k.recordConfirmation(a.run)
 	default:
-		k.noteConfirmation(s.votingRun())
+		k.recordConfirmation(s.votingRun())
 	}
 }
 
@@ -65,8 +65,8 @@ func (s *singleServer) votingRun() string {
 	return known
 }
 
-// noteConfirmation ignores a run that is "".
-func (k *Lock) noteConfirmation(run string) {
+// recordConfirmation ignores a run that is "".
+func (k *Lock) recordConfirmation(run string) {
 	if run == "" {
 		return
 	}
@@ -129,7 +129,7 @@ func (s *singleServer) reinstate(k *Lock, missed answer, silence time.Duration, 
 	request := k.attempt.entry.call(reinstateScript, k.attempt.fence, held, silence.Milliseconds())
 	request.args = []any{k.confirmingRun()}
 	s.voter().setExpiry(request, func(got answer) {
-		s.noteReply(k, got)
+		s.recordReply(k, got)
 		mayReturnLater := missed.standing == isMissing && missed.fence <= k.attempt.fence
 		switch {
 		case got.err == nil && got.standing == isOurs || mayPass(got.err):

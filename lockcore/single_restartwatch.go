@@ -26,8 +26,8 @@ type serverWatch struct {
 	// interrupted is set from when the connection breaks until the next review.
 	interrupted atomic.Bool
 	reviewed    chan struct{}
-	tether      atomic.Pointer[node.Tether] // nil while there is none
-	replicaInfo atomic.Pointer[string]      // of the last server that became a replica
+	conn        atomic.Pointer[node.DedicatedConn] // nil while there is none
+	replicaInfo atomic.Pointer[string]             // of the last server that became a replica
 	keys        keyWatch
 	loading     *loadingPool // nil unless the last server that replied was loading; only run uses it
 	// hadReplicas is set if a replica may have replaced the server that has the address now.
@@ -53,11 +53,11 @@ func (w *serverWatch) readReplicas() {
 	defer cancel()
 	info, err := v.Client().Info(ctx).Result()
 	if err == nil {
-		w.noteReplicas(info)
+		w.recordReplicas(info)
 	}
 }
 
-func (w *serverWatch) noteReview() {
+func (w *serverWatch) signalReviewed() {
 	w.interrupted.Store(false)
 	notify(w.reviewed)
 }
@@ -77,7 +77,7 @@ func (w *serverWatch) lastReplicaInfo() string {
 }
 
 func (w *serverWatch) presentInfo() string {
-	t := w.tether.Load()
+	t := w.conn.Load()
 	if t == nil {
 		return ""
 	}
@@ -117,7 +117,7 @@ func (w *serverWatch) run() {
 		}
 		w.keys.dropEnded()
 		if redis.IsLoadingError(err) {
-			w.noteLoading(ctx, isUrgent())
+			w.handleLoading(ctx, isUrgent())
 		}
 
 		if !mayHaveLease() || err != nil && !mayPass(err) {
@@ -141,7 +141,7 @@ func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst
 	}
 
 	v := w.server.voter()
-	options := node.TetherOptions{
+	options := node.DedicatedOptions{
 		Login:    loginOptions(client, v.Timeout()),
 		Timeout:  max(minPingTimeout, v.Timeout()),
 		IsUrgent: isUrgent,
@@ -149,7 +149,7 @@ func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst
 	if !isFirst {
 		options.First = w.server.firstOfCheckIn
 	}
-	t, err := node.DriverOf(v.Node).OpenTether(ctx, options)
+	t, err := node.DriverOf(v.Node).OpenDedicatedConn(ctx, options)
 	if err == nil {
 		wasPrimary = w.watchOn(ctx, t, isFirst)
 	} else {
@@ -164,10 +164,10 @@ func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst
 }
 
 // watchOn returns when the connection breaks, or no longer leads to the primary. It reports whether it ever did.
-func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool) (wasPrimary bool) {
+func (w *serverWatch) watchOn(ctx context.Context, t *node.DedicatedConn, isFirst bool) (wasPrimary bool) {
 	s := w.server
-	w.tether.Store(t)
-	defer w.tether.Store(nil)
+	w.conn.Store(t)
+	defer w.conn.Store(nil)
 	defer t.Close()
 
 	// Before anything else, since a new client waits only for holderGrace. The pool's own check-in reports errors.
@@ -178,7 +178,7 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool)
 	}
 	checkedIn := s.latest.load()
 	known := s.known.load()
-	w.noteServing(run)
+	w.handleServing(run)
 	t.Settle(isCheckedIn)
 	s.need.setWatched(true)
 
@@ -216,7 +216,7 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool)
 }
 
 // greet is identify for a new connection. It acts on a server that may have changed.
-func (w *serverWatch) greet(t *node.Tether, isFirst bool) (run string, stay bool) {
+func (w *serverWatch) greet(t *node.DedicatedConn, isFirst bool) (run string, stay bool) {
 	s := w.server
 	run, stay = w.identify(t)
 
@@ -244,27 +244,27 @@ func (w *serverWatch) greet(t *node.Tether, isFirst bool) (run string, stay bool
 
 // identify returns the run ID of the connection's server, and whether the connection is to stay.
 // A replica is left only once it follows its primary, since its INFO proves nothing until then.
-func (w *serverWatch) identify(t *node.Tether) (run string, stay bool) {
+func (w *serverWatch) identify(t *node.DedicatedConn) (run string, stay bool) {
 	info, err := t.Info()
 	if isReplica(info) && infoField(info, "master_link_status") == "up" {
 		w.replicaInfo.Store(&info)
 		return "", false
 	}
 	if err == nil {
-		w.noteReplicas(info)
+		w.recordReplicas(info)
 	}
 	return infoField(info, "run_id"), err == nil
 }
 
-// noteReplicas keeps what an earlier run has shown while the server is young: its replicas may not return.
-func (w *serverWatch) noteReplicas(info string) {
+// recordReplicas keeps what an earlier run has shown while the server is young: its replicas may not return.
+func (w *serverWatch) recordReplicas(info string) {
 	replicas, _ := strconv.Atoi(infoField(info, "connected_slaves"))
 	if replicas > 0 || (sighting{info: info}).uptime() > singleLimit {
 		w.hadReplicas.Store(replicas > 0)
 	}
 }
 
-func (w *serverWatch) giveWayIfCrowded(t *node.Tether) {
+func (w *serverWatch) giveWayIfCrowded(t *node.DedicatedConn) {
 	if isCrowded(t.ClientsInfo()) {
 		w.server.giveWay()
 	}

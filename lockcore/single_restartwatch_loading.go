@@ -22,15 +22,15 @@ func (p *loadingPool) leadsTo(run string) bool {
 	return seen != nil && *seen == run && run != ""
 }
 
-func (p *loadingPool) noteReply(run string) {
+func (p *loadingPool) recordRun(run string) {
 	isFirst := p.run.CompareAndSwap(nil, &run)
 	if !isFirst && !p.leadsTo(run) {
 		p.run.Store(new(""))
 	}
 }
 
-// noteLoading follows a connection that a loading server has refused.
-func (w *serverWatch) noteLoading(ctx context.Context, isUrgent bool) {
+// handleLoading follows a connection that a loading server has refused.
+func (w *serverWatch) handleLoading(ctx context.Context, isUrgent bool) {
 	if w.loading == nil {
 		w.loading = new(loadingPool)
 	}
@@ -49,12 +49,12 @@ func (p *loadingPool) prepare(ctx context.Context, n *node.Node) {
 	defer cancel()
 	info, err := n.Client().Info(ctx, "server").Result() // a loading server answers this
 	if err == nil {
-		p.noteReply(infoField(info, "run_id"))
+		p.recordRun(infoField(info, "run_id"))
 	}
 }
 
-// noteServing follows a connection that has reached this run of the primary.
-func (w *serverWatch) noteServing(run string) {
+// handleServing follows a connection that has reached this run of the primary.
+func (w *serverWatch) handleServing(run string) {
 	if w.loading != nil && !w.loading.leadsTo(run) {
 		node.DriverOf(w.server.voter().Node).RetirePool()
 		w.server.renewals.addAll()

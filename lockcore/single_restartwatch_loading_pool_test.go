@@ -18,7 +18,7 @@ func TestALoadingPoolLeadsToARunOnlyIfAllRepliesHaveIt(t *testing.T) {
 	} {
 		var pool loadingPool
 		for _, reply := range c.replies {
-			pool.noteReply(reply)
+			pool.recordRun(reply)
 		}
 		if got := pool.leadsTo(c.run); got != c.want {
 			t.Errorf("after %q, it leads to %q: %v", c.replies, c.run, got)

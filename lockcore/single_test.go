@@ -143,8 +143,8 @@ func (s *scene) delay(opts ...lockcore.Option) time.Duration {
 	return time.Since(began).Truncate(100 * time.Millisecond)
 }
 
-// probe does what dlock doctor --probe does, with a longer TTL than the other clients have.
-func (s *scene) probe() {
+// acquireTestLock does what dlock doctor --probe does, with a longer TTL than the other clients have.
+func (s *scene) acquireTestLock() {
 	l, err := lockcore.New(s.newClient().nodes, lockcore.WithTTL(10*time.Second), unrenewed)
 	s.is("the Locker", err, nil)
 	k, err := l.TryAcquire(background, lockcore.ProbeResource)
@@ -195,13 +195,13 @@ func TestWhatASingleServerCosts(t *testing.T) {
 			s.nodes[0].restart(noData)
 			time.Sleep(3 * time.Second)
 		}, want: 300 * time.Millisecond},
-		"restarted after a probe": {want: quarantine, before: func(s *scene) {
-			s.probe()
+		"restarted after a test lock": {want: quarantine, before: func(s *scene) {
+			s.acquireTestLock()
 			restart(s)
 		}},
-		"restarted before a probe": {want: quarantine, before: func(s *scene) {
+		"restarted before a test lock": {want: quarantine, before: func(s *scene) {
 			restart(s)
-			s.probe()
+			s.acquireTestLock()
 		}},
 		"restarted":          {before: restart, want: quarantine},
 		"restarted, trusted": {option: trusting, before: restart},

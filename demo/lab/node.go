@@ -61,7 +61,7 @@ func startNode(ctx, life context.Context, name string, build func(name string, p
 	if err != nil {
 		return nil, fmt.Errorf("%s could not be started: %w", name, err)
 	}
-	n.port.NoteFirstServer(n.PID())
+	n.port.RegisterFirstServer(n.PID())
 	return n, nil
 }
 

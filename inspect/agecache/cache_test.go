@@ -100,7 +100,7 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 	// Of too many those stay that were seen last.
 	full := open()
 	for i := range maxEntries {
-		full.known.put(holdHash(i), entry{since: 1, sure: 1, last: now.UnixMilli() - 1})
+		full.known.put(holdHash(i), entry{since: 1, certain: 1, last: now.UnixMilli() - 1})
 	}
 	full.Record(now, []*inspect.Lock{lock})
 	if err := full.Save(); err != nil {
@@ -119,15 +119,15 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 func TestLaterColumnsKeepTheirMeaning(t *testing.T) {
 	const since, last, then = 1798555849610, 1798555861229, 1798555859625
 	for line, want := range map[string]entry{
-		"1 1798555849610 1798555861229 0 1798555861229 1798555859625 3396": {since: since, last: last, sure: last, used: then, watched: 3396},
+		"1 1798555849610 1798555861229 0 1798555861229 1798555859625 3396": {since: since, last: last, certain: last, used: then, watched: 3396},
 		"1 1798555849610 1798555861229 1798555889595 1798555859625 0 0 1798555859625 2003": {
-			since: since, last: last, ends: 1798555889595, sure: then, renewed: then, period: 2003,
+			since: since, last: last, ends: 1798555889595, certain: then, renewed: then, period: 2003,
 		},
-		"1 1798555849610 1798555861229 0 1798555859625 0 0 0 0 0 0 0 0 0 1":       {since: since, last: last, sure: then},
-		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":     {since: since, last: last, sure: last, young: 1798555849214},
-		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 1798555849610 7": {since: since, last: last, sure: last, first: since, key: 7},
+		"1 1798555849610 1798555861229 0 1798555859625 0 0 0 0 0 0 0 0 0 1":       {since: since, last: last, certain: then},
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":     {since: since, last: last, certain: last, young: 1798555849214},
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 1798555849610 7": {since: since, last: last, certain: last, first: since, key: 7},
 		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 0 0 1798555849610 -3 1 350 1798555859625 later": {
-			since: since, last: last, sure: last, keptAccess: since, clock: -3, trip: 350, hung: then,
+			since: since, last: last, certain: last, keptAccess: since, clock: -3, trip: 350, hung: then,
 		},
 	} {
 		_, got, ok := parseEntry(line)
@@ -265,7 +265,7 @@ func TestTheTimeOfAYoungLockLastsUntilARunLacksIt(t *testing.T) {
 		t.Errorf("young since %v", ages.YoungSince(l.ID, "worker-7"))
 	}
 	elsewhere := open()
-	elsewhere.NoteUnidentified()
+	elsewhere.MarkUnidentified()
 	if !elsewhere.YoungSince(l.ID, "worker-7").IsZero() {
 		t.Error("the time applies to a server that may be another one")
 	}

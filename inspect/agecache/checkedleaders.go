@@ -49,9 +49,9 @@ func (c *Cache) readChecked(file string) (all []checkedLeaders) {
 	})
 }
 
-// NoteLeaders saves which leaders a snapshot lacks, and forgets those that it has. Statements that it could not
+// SaveMissingLeaders saves which leaders a snapshot lacks, and forgets those that it has. Statements that it could not
 // check, or does not have, keep what other runs have saved.
-func (c *Cache) NoteLeaders(db int, s *inspect.Snapshot) error {
+func (c *Cache) SaveMissingLeaders(db int, s *inspect.Snapshot) error {
 	if len(s.Leaders) == 0 {
 		return nil
 	}

@@ -37,8 +37,8 @@ func (c *Cache) CheckedValues(db int, check string) *CheckedValues {
 	return v
 }
 
-// Note records the holders of a lock, and returns for how long the runs have found the oldest of their values.
-func (v *CheckedValues) Note(l *inspect.Lock, now time.Time) (unchanged time.Duration) {
+// Record stores the holders of a lock, and returns for how long the runs have found the oldest of their values.
+func (v *CheckedValues) Record(l *inspect.Lock, now time.Time) (unchanged time.Duration) {
 	for _, o := range l.Holders() {
 		h := hashOfHold(l.ID, l.StoredToken(o.Token))
 		first := v.earlier[h]

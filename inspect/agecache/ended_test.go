@@ -68,7 +68,7 @@ func TestTheLiveViewReleasesByNoAgeFromBeforeAnotherExpiry(t *testing.T) {
 		ages.Record(now, []*inspect.Lock{heldLock(randomToken, began, inspect.Expiry{At: ends})})
 		now = now.Add(time.Minute)
 		read := []*inspect.Lock{heldLock(randomToken, began, inspect.Expiry{At: ends.Add(moved)})}
-		ages.NoteReleasing()
+		ages.MarkReleasing()
 		ages.Record(now, read)
 		age := ages.ForRelease(now, read)[0].ProvenAge(now).AtLeast
 		if (age == now.Sub(began)) != keepsAge || !read[0].HeldSince.Equal(began) {

@@ -11,9 +11,9 @@ type entry struct {
 	last  int64 // the last read
 	ends  int64 // 0 for never
 	// trip is the round trip of the read that has measured ends, which is early by up to that much.
-	trip int64
-	sure int64 // the first read of the hold; every later one has confirmed it, and its expiry
-	used int64 // the key's last access by another client, 0 if unknown
+	trip    int64
+	certain int64 // the first read of the hold; every later one has confirmed it, and its expiry
+	used    int64 // the key's last access by another client, 0 if unknown
 	// watched is for how long after last a running watch will have written a newer entry.
 	watched int64
 	// renewed is the last renewal that a run has seen, and period the time between two. Each is 0 if unknown.
@@ -27,7 +27,7 @@ type entry struct {
 	key int64
 	// keptAccess is that of [evidence.OwnRead] for the last read, or 0.
 	keptAccess int64
-	// clock is the offset of the server's clock by which sure was last checked; see [packedOffset].
+	// clock is the offset of the server's clock by which the field certain was last checked; see [packedOffset].
 	clock int64
 	// hung is [inspect.Lock.HungAt], or 0.
 	hung int64
@@ -77,7 +77,7 @@ func (all *entries) put(h holdHash, s entry) {
 
 	b := make([]byte, 0, 15*binary.MaxVarintLen64)
 	for _, n := range [...]int64{
-		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since,
+		s.last - all.origin, s.since - s.last, s.ends - s.last, s.certain - s.since,
 		s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key, s.keptAccess, s.clock, s.trip,
 		s.hung,
 	} {
@@ -113,7 +113,7 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 	s.last = next() + all.origin
 	s.since = next() + s.last
 	s.ends = next() + s.last
-	s.sure = next() + s.since
+	s.certain = next() + s.since
 	s.used = next() + s.since
 	s.watched = next()
 	s.renewed = next()

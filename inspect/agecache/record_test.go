@@ -26,7 +26,7 @@ func TestAnUndoIsNoRenewal(t *testing.T) {
 	}
 
 	later := open()
-	later.NotePolling()
+	later.MarkPolling()
 	last, _ := later.RenewedBefore(l.ID, randomToken, l.Expiry)
 	since, _ := later.Since(l.ID, randomToken, l.Expiry, time.Time{})
 	if !last.IsZero() || !since.Equal(l.HeldSince) {

@@ -21,10 +21,10 @@ const (
 	hangRetention = time.Hour
 )
 
-// NotePolling says that this run keeps reading the locks. Only such a run continues an age through
+// MarkPolling says that this run keeps reading the locks. Only such a run continues an age through
 // renewals. A process may write the same UUID at each acquisition, which polling soon shows, and which
 // would fail a periodic check for good.
-func (c *Cache) NotePolling() { c.polling.Store(true) }
+func (c *Cache) MarkPolling() { c.polling.Store(true) }
 
 func (c *Cache) followsRenewals() bool { return c.polling.Load() && !c.Strict }
 

@@ -137,7 +137,7 @@ func TestALaterRunRecallsAHangAndTheAgeOfItsRandomToken(t *testing.T) {
 	dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
 	open := func() *Cache {
 		ages := Open(dir, []string{"a"}, func() time.Time { return now })
-		ages.NotePolling()
+		ages.MarkPolling()
 		return ages
 	}
 	id := inspect.ID{Key: "lock:a"}

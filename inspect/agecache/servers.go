@@ -112,10 +112,10 @@ func (c *Cache) Follow(identities map[string]node.Identity) {
 	}
 }
 
-// NoteUnidentified says that a forwarded port leads to a server without an identity, so the file may be
+// MarkUnidentified says that a forwarded port leads to a server without an identity, so the file may be
 // another server's. It then neither gives nor stores [Cache.YoungSince]: a young lock there would make
 // a stuck one here look healthy.
-func (c *Cache) NoteUnidentified() { c.unidentified.Store(true) }
+func (c *Cache) MarkUnidentified() { c.unidentified.Store(true) }
 
 // Server changes when [Cache.Follow] switches to another server.
 func (c *Cache) Server() int {

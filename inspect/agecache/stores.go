@@ -38,7 +38,7 @@ func (c *Cache) recordNamed(at time.Time, l *inspect.Lock) {
 			return
 		}
 	}
-	s.sure = s.since
+	s.certain = s.since
 	c.known.put(h, s)
 	c.unsaved = cmp.Or(c.unsaved, s.last)
 }

@@ -22,7 +22,7 @@ func (c *Cache) RecordUnlisted(id inspect.ID, read evidence.Sample) {
 	used := read.TouchedAt()
 	expiry := read.Expiry()
 	trip := read.Received().Sub(read.Sent())
-	s := entry{last: at.UnixMilli(), sure: at.UnixMilli(), used: used.UnixMilli()}
+	s := entry{last: at.UnixMilli(), certain: at.UnixMilli(), used: used.UnixMilli()}
 	s.since = min(s.last, used.Add(time.Second).UnixMilli()) // servers count idle time in seconds
 	if !expiry.Never {
 		s.ends = expiry.At.UnixMilli()
@@ -54,7 +54,7 @@ func (c *Cache) RecordUnlisted(id inspect.ID, read evidence.Sample) {
 		s.trip = before.trip
 		s.used = cmp.Or(before.quietSince(before.used, used, at), s.used)
 		if before.untouched(used) && before.hasSameExpiry(expiry, trip, at) {
-			s.sure = max(before.sure, s.since)
+			s.certain = max(before.certain, s.since)
 		}
 	}
 	c.known.put(h, s)

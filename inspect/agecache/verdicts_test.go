@@ -76,11 +76,11 @@ func TestAVerdictIsRestoredOnlyForTheSameHold(t *testing.T) {
 
 func TestAVerdictCountsTheAttemptsFromBeforeTheFirstRead(t *testing.T) {
 	l := &inspect.Lock{
-		State:    inspect.Held,
-		Owners:   []inspect.Owner{{Token: "worker-7", Holds: true}},
-		Findings: []inspect.Finding{{ID: evidence.FindingOverdue, Severity: inspect.High}},
-		Refused:  58,
-		Heard:    &inspect.Heard{FailedAttempts: 64},
+		State:       inspect.Held,
+		Owners:      []inspect.Owner{{Token: "worker-7", Holds: true}},
+		Findings:    []inspect.Finding{{ID: evidence.FindingOverdue, Severity: inspect.High}},
+		Refused:     58,
+		TraceResult: &inspect.TraceResult{FailedAttempts: 64},
 	}
 	v, _ := verdictOf(l, time.Now())
 	if v.Refused != 64 {

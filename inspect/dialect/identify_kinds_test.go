@@ -91,7 +91,7 @@ func TestOneDecisionForAllCommands(t *testing.T) {
 	})
 }
 
-func TestShopDataIsNoSureLock(t *testing.T) {
+func TestShopDataIsNoCertainLock(t *testing.T) {
 	for _, c := range []struct {
 		key, value string
 		ttl        time.Duration
@@ -100,7 +100,7 @@ func TestShopDataIsNoSureLock(t *testing.T) {
 		{"product:bike-lock:views", "1", time.Hour},
 	} {
 		if got := identityOf(Libraries{}, Text(c.key, c.value), c.ttl); got.Is == Lock {
-			t.Errorf("%s = %s is a sure lock", c.key, c.value)
+			t.Errorf("%s = %s is a certain lock", c.key, c.value)
 		}
 	}
 }

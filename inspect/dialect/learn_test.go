@@ -23,7 +23,7 @@ func TestBullAsksItsJob(t *testing.T) {
 		name, prefix, token string
 		job                 any
 		library, owner      string
-		sure                Confidence
+		confidence          Confidence
 		since, repeats      bool
 	}{
 		{"no job", "bull", vClient + ":3", none, "bullmq", vClient, Certain, false, false},
@@ -41,7 +41,7 @@ func TestBullAsksItsJob(t *testing.T) {
 	} {
 		d, by := learnt(Text(tt.prefix+":mail:17:lock", tt.token), map[string]any{"HMGET": tt.job})
 		h := d.Holders[0]
-		if d.Library != tt.library || d.Confidence != tt.sure || h.Token != tt.token || h.Owner != tt.owner ||
+		if d.Library != tt.library || d.Confidence != tt.confidence || h.Token != tt.token || h.Owner != tt.owner ||
 			h.Since.Equal(tFuture) != tt.since || Repeats(by, tt.token) != tt.repeats {
 			t.Errorf("%s: %+v", tt.name, d)
 		}

@@ -32,7 +32,7 @@ func TestALockWordAloneShowsNoValue(t *testing.T) {
 	}
 }
 
-func TestAnIDFieldIsNoSureLock(t *testing.T) {
+func TestAnIDFieldIsNoCertainLock(t *testing.T) {
 	of := Libraries{Prefix: "orders:", Locks: []string{"taught:*"}}
 	for key, want := range map[string]What{
 		"orders:4:lease_id": Perhaps, "orders:4:leaseId": Perhaps, "orders:4:LOCK-ID": Perhaps, "cars:4:lease:uuid": Perhaps, "lease:4:tenant_id": Perhaps,

@@ -102,9 +102,9 @@ func (m *Masker) remember(raw, shown string) {
 	}
 }
 
-// Note masks a text that an operator or a server has written. That may have a URL of its own, so only the remembered
+// MaskFreeText masks a text that an operator or a server has written. That may have a URL of its own, so only the remembered
 // texts and the IDs of sessions are replaced.
-func (m *Masker) Note(text string) string {
+func (m *Masker) MaskFreeText(text string) string {
 	words := strings.Split(m.replaceQuotes(text), " ")
 	for i, word := range words {
 		words[i] = replaceSpans(word, secretSpans(word), fingerprint)

@@ -46,7 +46,7 @@ func (s *server) lease(ctx context.Context, id int64, at time.Time) (l lease, er
 	l.overdue = reply.Left+1 < reply.Granted/2
 	// A member that has only just become the leader reports an unlimited TTL.
 	left := time.Duration(max(0, min(reply.Left, 2*reply.Granted))) * time.Second
-	end := s.ends.note(id, left, evidence.Trip{Sent: sent, Received: store.Now()})
+	end := s.ends.update(id, left, evidence.Trip{Sent: sent, Received: store.Now()})
 	l.ttl = cmp.Or(end.Sub(at), 1) // 0 would mean no expiry
 
 	for _, key := range reply.Keys {
@@ -125,8 +125,8 @@ type leaseEnds struct {
 // leaseEnd bounds the true end of a lease.
 type leaseEnd struct{ earliest, latest, asked time.Time }
 
-// note records a reply, and returns an expiry that changes only if the reply contradicts the known one.
-func (e *leaseEnds) note(id int64, left time.Duration, trip evidence.Trip) time.Time {
+// update records a reply, and returns an expiry that changes only if the reply contradicts the known one.
+func (e *leaseEnds) update(id int64, left time.Duration, trip evidence.Trip) time.Time {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 

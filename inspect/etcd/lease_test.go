@@ -21,7 +21,7 @@ func TestTheEndOfALeaseMovesWithRenewalsOnly(t *testing.T) {
 			sent := now.Add(upTo(900))
 			answered := sent.Add(upTo(100))
 			now = answered.Add(time.Millisecond + upTo(100))
-			return ends.note(1, max(0, end.Sub(answered).Truncate(time.Second)), evidence.Trip{Sent: sent, Received: now})
+			return ends.update(1, max(0, end.Sub(answered).Truncate(time.Second)), evidence.Trip{Sent: sent, Received: now})
 		}
 		first := ask()
 		for range 30 {

@@ -59,10 +59,10 @@ func (c *Case) restoreAge() {
 		return
 	}
 	tr.start = startBounds{firstPoll: tr.firstSeen(), exporter: tr.start[exporter]}
-	tr.start.note(idleTime, r.was.HeldSince)
-	tr.start.note(earlierSighting, r.was.SeenSince())
+	tr.start.tighten(idleTime, r.was.HeldSince)
+	tr.start.tighten(earlierSighting, r.was.SeenSince())
 	c.limitProof(r.was.start.rewritten.Time())
 	if r.was.ProvenAge(r.at).AtMost.Known {
-		tr.start.note(grant, r.was.HeldSince)
+		tr.start.tighten(grant, r.was.HeldSince)
 	}
 }

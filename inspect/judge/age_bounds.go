@@ -77,8 +77,8 @@ type bound struct {
 // startBounds has the best bound from each source, or zero.
 type startBounds [numKeptSources]evidence.Moment
 
-// note keeps a time if it is a closer bound than the earlier ones from its source.
-func (b *startBounds) note(source startSource, t time.Time) {
+// tighten keeps a time if it is a closer bound than the earlier ones from its source.
+func (b *startBounds) tighten(source startSource, t time.Time) {
 	at := evidence.MomentOf(t)
 	isCloser := at > b[source]
 	if source.side() == existed {

@@ -12,7 +12,7 @@ func shortestGap(interval time.Duration) time.Duration { return longPause(max(in
 
 // Replied records a successful request, after the events that it has caused. It reports whether that ends a gap.
 func (t *History) Replied(node string, firstAsked, at time.Time) (endsGap bool) {
-	return t.nodes.of(node).noteReply(firstAsked, at, t.interval)
+	return t.nodes.of(node).recordReply(firstAsked, at, t.interval)
 }
 
 // IsInGap reports whether a node's next reply will end a gap, or its last one has, which may have been delayed.

@@ -34,7 +34,7 @@ func (c *Case) applyReport() {
 
 	tr.start[exporter] = tr.firstSeen()
 	if c.needsUpperBound() {
-		tr.start.note(runWithout, r.NotBefore)
+		tr.start.tighten(runWithout, r.NotBefore)
 	}
 	since := r.Since
 	if !since.Equal(r.SinceIfRepeated) && !tr.lastRead.LooksRandom(token) {
@@ -44,7 +44,7 @@ func (c *Case) applyReport() {
 		return
 	}
 	if !c.restartedSince(since) {
-		tr.start.note(exporter, since)
+		tr.start.tighten(exporter, since)
 		tr.reportedStart = r.StartSeen
 	}
 	if tr.renewals == 0 {

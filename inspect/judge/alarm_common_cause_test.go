@@ -20,7 +20,7 @@ func TestAMutedLockDoesNotTakeTheAlarmOfALeak(t *testing.T) {
 			s.Overdue, s.Since = true, now.Add(time.Duration(n-60)*time.Minute)
 			l := &Lock{ID: ID{Key: fmt.Sprint("job:", n)}, State: Held}
 			locks = append(locks, l)
-			history.noteAlarm(l, &s, holdID{}, Event{})
+			history.updateAlarm(l, &s, holdID{}, Event{})
 		}
 		outdated = history.endAlarms()
 		history.steps++

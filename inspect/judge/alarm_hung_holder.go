@@ -48,7 +48,7 @@ func (c *Case) updateHang() {
 		c.Holds.DropHang(c.id.Key, trace.TokenHash(tr.tracked.token))
 	}
 	if tr.hungAt != 0 {
-		c.Holds.NoteHang(c.id.Key, trace.TokenHash(tr.tracked.token), c.now)
+		c.Holds.RecordHang(c.id.Key, trace.TokenHash(tr.tracked.token), c.now)
 	}
 }
 

@@ -11,7 +11,7 @@ func TestStoppingAHungHolderRaisesNoNewAlarm(t *testing.T) {
 	const ttl = 10 * time.Second
 	const untilOverdue = 51 * time.Second
 	connection := func(isOpen bool) func(*server) {
-		return func(s *server) { s.log.NoteHolderConnection("lock:x", trace.TokenHash(firstToken), isOpen, s.now) }
+		return func(s *server) { s.log.RecordHolderConnection("lock:x", trace.TokenHash(firstToken), isOpen, s.now) }
 	}
 	for name, c := range map[string]struct {
 		renewsFor time.Duration

@@ -26,7 +26,7 @@
 //   - hold: whether a hold is renewed, stuck or unusual for its group. hold_rule_input.go is the one place for
 //     turning a lock's fields into the input of package holds.
 //   - waiter: polling clients, queues and starvation.
-//   - finding: the rules and texts of the findings about locks. [Finding.Confirmed] says how sure one is.
+//   - finding: the rules and texts of the findings about locks. [Finding.Confirmed] says how certain one is.
 //   - status: a lock's most important condition, such as BLOCKING, and its [Assessment].
 //   - alarm: when an alarm starts and ends, and which of several locks has it.
 //

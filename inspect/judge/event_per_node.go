@@ -48,7 +48,7 @@ func (c *Case) compareNodes() nodeChanges {
 		hadIt := !nt.torn && last.stores(had.token)
 		switch {
 		case hadIt && !has:
-			c.noteLostCopy(&changes, n, before, &last.Sample)
+			c.recordLostCopy(&changes, n, before, &last.Sample)
 		case !hadIt && has:
 			changes.gained = append(changes.gained, b.Node.Name)
 			changes.late = changes.late || b.Sample.AbsentAt().After(tr.firstSeen().Time().Add(propagationTime))
@@ -78,8 +78,8 @@ func (c *Case) changeOn(n int) EventKind {
 	return kind
 }
 
-// noteLostCopy records that voter n lacks the holder's token, which it had in the sample last.
-func (c *Case) noteLostCopy(changes *nodeChanges, n int, before nodeTrack, last *evidence.Sample) {
+// recordLostCopy records that voter n lacks the holder's token, which it had in the sample last.
+func (c *Case) recordLostCopy(changes *nodeChanges, n int, before nodeTrack, last *evidence.Sample) {
 	b := c.ballots[n]
 	changes.lost = append(changes.lost, b.Node.Name)
 	// An unreachable node misses renewals, so its copy may expire long before the lock.

@@ -115,8 +115,8 @@ func TestAPossibleLockIsNeverBlocking(t *testing.T) {
 		}
 		// Waiters that a trace confirms make a lock of a possible one, but not of data.
 		l.Waiters = evidence.Maybe[int]{}
-		l = l.WithHeard(Heard{Waiters: []HeardClient{{Certain: true, Count: 3}}})
-		if want := doubt != Data; l.Sure() != want || l.Blocking() != want || l.hasFinding(WordBlocking) != want {
+		l = l.WithTraceResult(TraceResult{Waiters: []TracedClient{{Certain: true, Count: 3}}})
+		if want := doubt != Data; l.IsCertain() != want || l.Blocking() != want || l.hasFinding(WordBlocking) != want {
 			t.Errorf("with the flag %q: blocking %v, findings %v", doubt, l.Blocking(), l.Findings)
 		}
 	}

@@ -172,7 +172,7 @@ func (c *Case) findings() (out []Finding) {
 
 	out = c.withRemarks(out)
 	for n := range out {
-		if !c.lock.Sure() {
+		if !c.lock.IsCertain() {
 			out[n].Severity = Low // a key that may be data raises no alarm
 		}
 	}
@@ -182,7 +182,7 @@ func (c *Case) findings() (out []Finding) {
 
 // withConvoy adds that finding for a lock that was read between two holds.
 func (c *Case) withConvoy(found []Finding) []Finding {
-	if !c.stuck.convoy() || !c.lock.Sure() {
+	if !c.stuck.convoy() || !c.lock.IsCertain() {
 		return found
 	}
 	found = append(found, c.stuck.convoyFinding())

@@ -59,8 +59,8 @@ func (c *Case) trackEnding(events []Event) {
 		case isEnd && !e.EndsSplit():
 			c.recordEnding(e)
 		case isEarlyRenewal && !isPossible && c.wasRenewed() && !c.extract:
-			c.Holds.Note(c.id.Key, holds.Upkeep, c.now)
-			c.Holds.NoteRenewal(c.id.Key)
+			c.Holds.AddSign(c.id.Key, holds.Upkeep, c.now)
+			c.Holds.MarkRenewed(c.id.Key)
 		}
 	}
 }
@@ -185,7 +185,7 @@ func (c *Case) beganWithReportedWrite(h *holds.Hold) bool {
 
 func (c *Case) endingOf(event *Event) holds.Ending {
 	switch {
-	case event.Forgotten(), event.SurelyEvicted():
+	case event.Forgotten(), event.CertainlyEvicted():
 		return holds.Lost
 	case event.PossiblyEvicted():
 		return holds.Unknown
@@ -213,7 +213,7 @@ func (t *History) record(key string, h holds.Hold) holds.Hold {
 // Unread counts a hold that was dropped after its expiry without being read again.
 func (t *History) Unread(l *Lock, now time.Time) {
 	t.Forget(l.ID.Key)
-	if l.Sure() {
+	if l.IsCertain() {
 		t.record(l.ID.Key, holds.Hold{Start: cmp.Or(l.HeldSince, now), End: now, Ending: holds.Unknown, TTL: l.FullTTL})
 	}
 }

@@ -123,7 +123,7 @@ func TestAKeyThatExpiresByDesignIsNoProblemAtAnyAge(t *testing.T) {
 		for age := time.Duration(0); age < 90*time.Second; age += time.Second {
 			l, _ := s.step(polledWith(c.value, c.ttl-age))
 			alarm := l.Status().Problem() || slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.Severity != Low })
-			traced := l.WithHeard(Heard{At: s.now, Waiters: []HeardClient{{Certain: true, Count: 1}}}).Status().Problem()
+			traced := l.WithTraceResult(TraceResult{At: s.now, Waiters: []TracedClient{{Certain: true, Count: 1}}}).Status().Problem()
 			if age > 45*time.Second && (alarm != c.problem || traced != c.problem) {
 				t.Fatalf("%s, after %v: %v, %v; with a trace %v", name, age, l.Status(), l.Findings, traced)
 			}
@@ -150,7 +150,7 @@ func TestAnOldLockThatIsRenewedOnTime(t *testing.T) {
 		for age := time.Duration(0); age < 2*time.Minute; age += time.Second {
 			l, _ = s.step(polledWith(c.value, ttl-age%(6*time.Second)))
 		}
-		traced := l.WithHeard(Heard{At: s.now, Waiters: []HeardClient{{Certain: true, Count: 1}}})
+		traced := l.WithTraceResult(TraceResult{At: s.now, Waiters: []TracedClient{{Certain: true, Count: 1}}})
 		if !l.LikelyAwaited() || l.Status().String() != c.polled || traced.Status().String() != c.known {
 			t.Errorf("%s: %v, with a known waiter %v; %v", name, l.Status(), traced.Status(), l.Findings)
 		}
@@ -247,7 +247,7 @@ func TestLocksThatAreRenewedAreNoLeak(t *testing.T) {
 		var all []*Lock
 		for n := range holds.MinLeak {
 			all = append(all, &Lock{ID: ID{Key: fmt.Sprint("lease:", n)}, State: Held})
-			history.noteAlarm(all[n], &s, holdID{}, Event{})
+			history.updateAlarm(all[n], &s, holdID{}, Event{})
 		}
 		history.End()
 		if got := all[0].hasFinding(evidence.FindingLeak); got != want {

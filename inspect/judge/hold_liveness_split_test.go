@@ -114,16 +114,16 @@ func TestATokenThatCameAfterAQuorumWasRuledOutIsAWaiters(t *testing.T) {
 	if atFirst.IsWaiterToken("c") || !later.IsWaiterToken("d") || later.IsWaiterToken("a") || later.IsWaiterToken("b") {
 		t.Errorf("at first %+v, later %+v", atFirst.Copies, later.Copies)
 	}
-	client := HeardClient{Addr: "10.0.0.1:1", Certain: true, Count: 1}
-	holding := func(token string) []HeardClient { return []HeardClient{{Addr: client.Addr, Token: token}} }
+	client := TracedClient{Addr: "10.0.0.1:1", Certain: true, Count: 1}
+	holding := func(token string) []TracedClient { return []TracedClient{{Addr: client.Addr, Token: token}} }
 	for _, c := range []struct {
 		name  string
 		lock  *Lock
 		alive bool
 	}{
-		{"a connected holder", atFirst.WithHeard(Heard{At: s.now, Holders: holding("c")}), true},
-		{"it keeps trying", atFirst.WithHeard(Heard{At: s.now, Holders: holding("c"), Waiters: []HeardClient{client}}), false},
-		{"it came too late", later.WithHeard(Heard{At: s.now, Holders: holding("d")}), false},
+		{"a connected holder", atFirst.WithTraceResult(TraceResult{At: s.now, Holders: holding("c")}), true},
+		{"it keeps trying", atFirst.WithTraceResult(TraceResult{At: s.now, Holders: holding("c"), Waiters: []TracedClient{client}}), false},
+		{"it came too late", later.WithTraceResult(TraceResult{At: s.now, Holders: holding("d")}), false},
 	} {
 		if h := c.lock.Assess(nil, s.now).Holder; h.Alive() != c.alive {
 			t.Errorf("%s: %+v", c.name, h)

@@ -26,20 +26,20 @@ type observed struct {
 // Demand returns the evidence that clients want the lock. [Lock.Assess] adds their hosts.
 func (l *Lock) Demand() holds.Demand {
 	d := holds.Demand{
-		Waiters: max(0, l.Waiters.Value), Queued: l.Waiters.Value > 0 && !l.WaitersHeard(), Since: l.WaitingSince(),
+		Waiters: max(0, l.Waiters.Value), Queued: l.Waiters.Value > 0 && !l.WaitersAreTraced(), Since: l.WaitingSince(),
 		Polled: l.LikelyAwaited(), Refused: l.Refused, AtOnce: l.RefusedAtOnce, Recent: l.hasKeptWaiters(),
 	}
 	if o := l.observed; o != nil {
 		d.FirstRefused = o.traced.Refused.First
 		d.LastRefused = o.traced.Refused.Last
 	}
-	if l.Heard != nil && !l.Waiters.Known {
-		for _, w := range l.Heard.Waiters {
+	if l.TraceResult != nil && !l.Waiters.Known {
+		for _, w := range l.TraceResult.Waiters {
 			d.LikelyWaiters += w.Count
 		}
 	}
 	switch {
-	case l.Waiters.Known, l.Heard != nil, l.Refused > 0:
+	case l.Waiters.Known, l.TraceResult != nil, l.Refused > 0:
 		d.Sight = holds.SightAll
 	case l.Idle.Known && !l.idleIgnoresReads, d.Polled:
 		d.Sight = holds.SightIdleTime
@@ -49,14 +49,14 @@ func (l *Lock) Demand() holds.Demand {
 
 func (l *Lock) waitingHosts() int {
 	var hosts []string
-	if l.Heard != nil {
-		for _, w := range l.Heard.Waiters {
+	if l.TraceResult != nil {
+		for _, w := range l.TraceResult.Waiters {
 			hosts = append(hosts, w.Host())
 		}
 	}
 	if l.Traced != nil { // it also has the clients that try only every few seconds
 		for _, w := range l.Traced.Waits {
-			hosts = append(hosts, HeardClient{Addr: w.Addr}.Host())
+			hosts = append(hosts, TracedClient{Addr: w.Addr}.Host())
 		}
 	}
 	slices.Sort(hosts)
@@ -69,10 +69,10 @@ func (l *Lock) RefusedAttempts() int { return max(l.Refused, l.failedInOneHold()
 // failedInOneHold counts the failed attempts of a trace that has seen no acquisition. The record of holds lacks those
 // from before the key was first read, and all attempts on a possible lock.
 func (l *Lock) failedInOneHold() int {
-	if l.Heard == nil || l.Heard.Acquisitions > 0 || l.State != Held {
+	if l.TraceResult == nil || l.TraceResult.Acquisitions > 0 || l.State != Held {
 		return 0
 	}
-	return l.Heard.FailedAttempts
+	return l.TraceResult.FailedAttempts
 }
 
 // Age returns what is known of the start of the lock's present hold.
@@ -192,7 +192,7 @@ func (l *Lock) running(d holds.Demand, now time.Time) holds.Running {
 			Lingers:   l.Habits.Lingers,
 		},
 		TokenMade: l.tokenMade(now), Demand: d, Renewals: l.renewals(now),
-		Shared: !l.OnRedis() || len(l.Holders()) != 1, Unsure: !l.Sure(), ByDesign: l.UsuallyExpires(),
+		Shared: !l.OnRedis() || len(l.Holders()) != 1, Uncertain: !l.IsCertain(), ByDesign: l.UsuallyExpires(),
 		QueuesJobs: l.queuesJobs(), Stated: statedFacts(l.Stated), HasLapsed: l.lapsed,
 	}
 	r.Renewals.Constant = l.Renewals > 0 && l.hasConstantValue()
@@ -225,10 +225,10 @@ func (l *Lock) hasConstantValue() bool {
 
 // withClient adds what a trace or the lock's store has seen of the client that has a token.
 func (l *Lock) withClient(h holds.Liveness, token string) holds.Liveness {
-	traced, named := l.HeardHolder(token)
+	traced, named := l.TracedHolder(token)
 	c := holds.Client{Connected: named && !traced.Closed && !traced.Unchecked, Disconnected: traced.Closed}
-	if l.Heard != nil {
-		c.At = l.Heard.At
+	if l.TraceResult != nil {
+		c.At = l.TraceResult.At
 	}
 	if l.observed != nil {
 		c.WaitsFor = l.observed.waits.WaitsFor

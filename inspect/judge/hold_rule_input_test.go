@@ -62,7 +62,7 @@ func TestWhatATraceShowsOfTheHoldersConnection(t *testing.T) {
 func TestWaitersFromATraceAreNotQueued(t *testing.T) {
 	l, _ := assessed(heldAtLeast(5 * time.Second))
 	for certain, want := range map[bool]holds.Demand{true: {Waiters: 2, Sight: holds.SightAll}, false: {LikelyWaiters: 2, Sight: holds.SightAll}} {
-		if d := l.WithHeard(Heard{At: assessedAt, Waiters: []HeardClient{{Certain: certain, Count: 2}}}).Demand(); d != want {
+		if d := l.WithTraceResult(TraceResult{At: assessedAt, Waiters: []TracedClient{{Certain: certain, Count: 2}}}).Demand(); d != want {
 			t.Errorf("%+v", d)
 		}
 	}

@@ -25,7 +25,7 @@ type stuckCase struct {
 }
 
 // hasOneHolder reports whether the rules for a running hold apply.
-func (l *Lock) hasOneHolder() bool { return l.OnRedis() && l.Sure() && len(l.Holders()) == 1 }
+func (l *Lock) hasOneHolder() bool { return l.OnRedis() && l.IsCertain() && len(l.Holders()) == 1 }
 
 // fillTraced adds what a trace has seen of the present hold, and what still counts for its alarm. The flags depend on it.
 func (c *Case) fillTraced() {
@@ -335,7 +335,7 @@ func StuckInCapture(log *HoldLog, now time.Time) (stuck []*Lock) {
 			l.Findings = append(l.Findings, s.convoyFinding())
 		}
 		l.raiseBlocking()
-		t.noteAlarm(l, &s, holdID{}, Event{})
+		t.updateAlarm(l, &s, holdID{}, Event{})
 		all = append(all, l)
 	}
 	t.End()

@@ -26,7 +26,7 @@ func (c *Case) confirmHistory(wasPossible bool) {
 	}
 }
 
-// hasTracedWaiters is the evidence by which [Lock.WithHeard] confirms a possible lock.
+// hasTracedWaiters is the evidence by which [Lock.WithTraceResult] confirms a possible lock.
 func (c *Case) hasTracedWaiters() bool {
 	why := c.track.identity.Why
 	if c.verdict.State != Held || why == dialect.OnlyIsolated || why == dialect.OnMinority {

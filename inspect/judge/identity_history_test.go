@@ -38,7 +38,7 @@ func TestAPossibleLockKeepsItsHistoryWhenItBecomesCertain(t *testing.T) {
 		}
 		hung := func(age time.Duration) says { return has(record(99), ttl-age%(5*time.Second)) }
 		l := s.poll(0, time.Minute, hung)
-		if l.Sure() || s.track.Holds.Group(s.key) != nil {
+		if l.IsCertain() || s.track.Holds.Group(s.key) != nil {
 			t.Fatalf("%s: %v, with the group %v", name, l.Flags, s.track.Holds.Group(s.key))
 		}
 
@@ -55,8 +55,8 @@ func TestAPossibleLockKeepsItsHistoryWhenItBecomesCertain(t *testing.T) {
 		if g.HasUnprovenHistory() != c.isProblem {
 			t.Errorf("%s: the history is for alarms only: %t", name, !c.isProblem)
 		}
-		if l.SureWithoutGlob() != (name == "it is declared") {
-			t.Errorf("%s: a bulk release takes it: %t", name, l.SureWithoutGlob())
+		if l.IsCertainWithoutGlob() != (name == "it is declared") {
+			t.Errorf("%s: a bulk release takes it: %t", name, l.IsCertainWithoutGlob())
 		}
 	}
 }

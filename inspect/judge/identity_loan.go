@@ -19,14 +19,14 @@ const (
 	LongLivedTTL = longTTL
 )
 
-// SeemsRecord reports whether the key is not a sure lock only because it is among many long leases. Alarms need no such
+// SeemsRecord reports whether the key is not a certain lock only because it is among many long leases. Alarms need no such
 // test, since it is a possible lock like any other. Files omit it.
-func (l *Lock) SeemsRecord() bool { return l.amongLoans && !l.Sure() }
+func (l *Lock) SeemsRecord() bool { return l.amongLoans && !l.IsCertain() }
 
-// isSavedLoan reports whether a file has a loan in the form of 0.23.0: a sure lock with its flags, and only the finding
+// isSavedLoan reports whether a file has a loan in the form of 0.23.0: a certain lock with its flags, and only the finding
 // of a possible one. A glob or a statement makes a lock of it.
 func (l *Lock) isSavedLoan() bool {
-	return l.OnlyFound && l.Stated == nil && l.Sure() && l.hasFinding(evidence.FindingPerhaps)
+	return l.OnlyFound && l.Stated == nil && l.IsCertain() && l.hasFinding(evidence.FindingPerhaps)
 }
 
 // LongestWork is for how long a client may rely on the lock after it is lost: its FullTTL, unless it seems to be a record.

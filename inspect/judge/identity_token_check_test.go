@@ -21,8 +21,8 @@ func TestATokenCheckEndsTheDoubtButAllowsNoBulkRelease(t *testing.T) {
 		"a possible lock":   {Lock{ID: ID{Key: "order:7"}, Flags: []Flag{Perhaps}}, true},
 	} {
 		checked := c.lock.WithTokenCheck()
-		if !c.lock.MayBeData() || checked.MayBeData() != c.mayBeData || checked.SureWithoutGlob() {
-			t.Errorf("%s: may be data: %v, in bulk releases: %v", name, checked.MayBeData(), checked.SureWithoutGlob())
+		if !c.lock.MayBeData() || checked.MayBeData() != c.mayBeData || checked.IsCertainWithoutGlob() {
+			t.Errorf("%s: may be data: %v, in bulk releases: %v", name, checked.MayBeData(), checked.IsCertainWithoutGlob())
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestTriedTokensEndTheDoubtOnlyAboutAValueOfTheirForm(t *testing.T) {
 	} {
 		l := usedKeyWith(c.stored)
 		tried := l.WithTriedTokens(dialect.TokenFormOf(c.tried))
-		if tried.MayBeData() != c.mayBeData || tried.SureWithoutGlob() {
+		if tried.MayBeData() != c.mayBeData || tried.IsCertainWithoutGlob() {
 			t.Errorf("%+v", c)
 		}
 	}

@@ -119,13 +119,13 @@ func (tr *Track) Recheck(ballots Ballots, quorum int) bool {
 	if tr.open().turnover.hot() {
 		return false
 	}
-	hasNewToken := tr.NoteTokens(ballots, quorum)
+	hasNewToken := tr.RecordTokens(ballots, quorum)
 	return hasNewToken || ballots.LackVotes(quorum)
 }
 
-// NoteTokens takes a read between two steps on which the nodes disagree, so that the next Step knows which tokens
+// RecordTokens takes a read between two steps on which the nodes disagree, so that the next Step knows which tokens
 // have persisted. It reports whether some token has yet to.
-func (tr *Track) NoteTokens(ballots Ballots, quorum int) (isUnconfirmed bool) {
+func (tr *Track) RecordTokens(ballots Ballots, quorum int) (isUnconfirmed bool) {
 	if !ballots.exclusive(quorum) {
 		return false
 	}

@@ -170,12 +170,12 @@ func TestOneReadOfEachNodeConfirmsNoToken(t *testing.T) {
 		ballots = append(ballots, &Ballot{Node: &s.nodes[n], Answers: true, Sampled: true, Sample: answer(readAt)})
 	}
 	for range 2 {
-		if !s.lock.NoteTokens(ballots, 2) {
+		if !s.lock.RecordTokens(ballots, 2) {
 			t.Fatal("the token is confirmed without a second read")
 		}
 	}
 	ballots[0].Sample = a(s.now.Add(confirmedAfter))
-	if s.lock.NoteTokens(ballots, 2) {
+	if s.lock.RecordTokens(ballots, 2) {
 		t.Error("a second read has not confirmed the token")
 	}
 }

@@ -28,7 +28,7 @@ func (l *Lock) Trouble() int {
 	switch {
 	case l.Companion != nil:
 		return TroubleMinor
-	case l.State != Expired && !l.Sure():
+	case l.State != Expired && !l.IsCertain():
 		return TroubleNone
 	case l.State != Held && l.State != Expired && l.Hot():
 		return TroubleNone
@@ -60,7 +60,7 @@ func (l *Lock) Place() int {
 	if l.Blocking() || l.LikelyAwaited() {
 		return 2*l.Trouble() - 1
 	}
-	if l.Sure() {
+	if l.IsCertain() {
 		return 2 * l.Trouble()
 	}
 	return 2*l.Trouble() + 1
@@ -70,10 +70,10 @@ func (l *Lock) Place() int {
 // at which the user expects locks, so that a check of those cannot pass by ignoring it.
 func (s *Snapshot) Watched(l *Lock) bool {
 	if l.OnlyFound {
-		return l.Sure()
+		return l.IsCertain()
 	}
 	// A saved document has no globs, but these flags are kept under such names only.
-	if l.Sure() || l.Has(NoExpiry) || l.Has(Stuck) {
+	if l.IsCertain() || l.Has(NoExpiry) || l.Has(Stuck) {
 		return true
 	}
 	return slices.ContainsFunc(s.Scan.Match, func(glob string) bool {

@@ -24,8 +24,8 @@ type failoverReport struct {
 	keys    []string // the first few that may have been lost
 }
 
-// noteFailover takes the event of a node that is up again, which may have another primary.
-func (t *History) noteFailover(e *Event) {
+// recordFailover takes the event of a node that is up again, which may have another primary.
+func (t *History) recordFailover(e *Event) {
 	f := e.Why().Failover
 	if f == nil {
 		return
@@ -39,7 +39,7 @@ func (t *History) noteFailover(e *Event) {
 	}
 	down := past.downSince
 	oldStayedUp := down.IsZero() && f.From != f.To // behind one address, the old primary is demoted first
-	t.Holds.NoteFailover(cmp.Or(down, left, e.At), e.At, oldStayedUp)
+	t.Holds.AddFailover(cmp.Or(down, left, e.At), e.At, oldStayedUp)
 }
 
 // addFailoverCounts completes the event of a failover, once the step has counted what happened to the holds.
@@ -57,11 +57,11 @@ func (t *History) addFailoverCounts(e *Event) {
 // seen how the outage began.
 func (t *History) logsFailovers() bool { return t.Quorum == 1 && !t.extract }
 
-// notePromotion takes the facts of a node. Those of its first reply may show a failover from before the run.
-func (t *History) notePromotion(node string, f *evidence.Facts) {
+// recordPromotion takes the facts of a node. Those of its first reply may show a failover from before the run.
+func (t *History) recordPromotion(node string, f *evidence.Facts) {
 	isFirstReply := t.nodes.of(node).replied.IsZero()
 	if f.Promoted && isFirstReply && t.logsFailovers() {
-		t.Holds.NotePromotion(f.At)
+		t.Holds.RecordPromotion(f.At)
 	}
 }
 

@@ -189,7 +189,7 @@ func TestAPromotionMayExplainAHoldThatIsFoundAfterTheFirstPoll(t *testing.T) {
 	const ttlLeft = 4 * time.Second
 	began := time.Unix(1_700_000_000, 0)
 	log := new(HoldLog)
-	log.NotePromotion(began)
+	log.RecordPromotion(began)
 	for delay, want := range map[time.Duration]holds.FailoverEffect{3 * time.Second: holds.PossiblyCutOff, time.Hour: holds.NoFailover} {
 		found := began.Add(delay)
 		h := holds.Hold{Start: found, End: found.Add(ttlLeft), TTL: ttlLeft, Ending: holds.Expired}

@@ -170,9 +170,9 @@ func (c *Case) mayHaveExpiredFirst(h holder) bool {
 
 // Counted records a node's counts of evicted and expired keys, and its last flush.
 func (t *History) Counted(node string, f *evidence.Facts) {
-	t.notePromotion(node, f)
+	t.recordPromotion(node, f)
 	t.nodes.of(node).readServer(f)
-	t.nodes.of(node).noteCounts(f, t.now)
+	t.nodes.of(node).updateCounts(f, t.now)
 }
 
 // notExpiredOn reports whether a node's copy was due to expire by the time of its newest reply,

@@ -24,9 +24,9 @@ func threadCopy(s evidence.Sample) (token, thread string) {
 	return "", ""
 }
 
-// notePerNodeLoss records a hold as lost if restarts or flushes have left a thread without its quorum, and
+// recordPerNodeLoss records a hold as lost if restarts or flushes have left a thread without its quorum, and
 // a reachable node still has its copy.
-func (c *Case) notePerNodeLoss() {
+func (c *Case) recordPerNodeLoss() {
 	if c.track.holder.held {
 		return // its tokens are equal, so its end has an event
 	}
@@ -58,7 +58,7 @@ func (c *Case) lossBeside(remaining *Ballot, token, thread string) *lostHold {
 		tokens = append(tokens, own)
 		expiry = evidence.Later(expiry, last.Expiry())
 		if b.voteKnown() && !b.stores(own) {
-			c.noteLostCopy(&t.changes, n, c.track.nodes[n], &last)
+			c.recordLostCopy(&t.changes, n, c.track.nodes[n], &last)
 		} else {
 			kept++
 		}

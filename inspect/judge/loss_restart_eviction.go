@@ -29,8 +29,8 @@ const (
 // had the key was evicting keys. A release at that time looks the same.
 func (e *Event) PossiblyEvicted() bool { return e.endsHold(CauseEvicted) }
 
-// SurelyEvicted reports whether a keyspace notification has confirmed [Event.PossiblyEvicted].
-func (e *Event) SurelyEvicted() bool { return e.endsHold(CauseNotified) }
+// CertainlyEvicted reports whether a keyspace notification has confirmed [Event.PossiblyEvicted].
+func (e *Event) CertainlyEvicted() bool { return e.endsHold(CauseNotified) }
 
 // lostHold is a hold that ended before its TTL with no certain release. It is immutable.
 type lostHold struct {
@@ -58,7 +58,7 @@ func hasOneWriter(r *evidence.Reading, token string) bool {
 func (h *lostHold) holder() holder { return holder{held: h.unique, token: h.token} }
 
 // Evicted records the last time at which a node's count of evicted keys was seen to rise.
-func (t *History) Evicted(node string, at time.Time) { t.nodes.of(node).noteEviction(at) }
+func (t *History) Evicted(node string, at time.Time) { t.nodes.of(node).recordEviction(at) }
 
 // Kept records that a node has kept all writes up to a time through its last outage. Zero means unknown.
 func (t *History) Kept(node string, through time.Time) { t.nodes.of(node).kept = through }
@@ -85,17 +85,17 @@ func (c *Case) trackLoss(events []Event) {
 		e := &events[i]
 		mayEndEarly := tr.holder.held && (e.Kind == Released || e.Kind == HandedOver)
 		if mayEndEarly && !e.Hot() && !e.EndsSplit() {
-			c.noteLoss(e)
+			c.recordLoss(e)
 		}
 	}
-	c.notePerNodeLoss()
-	c.noteNextHolder(events)
-	c.noteRewrite()
-	c.noteLostRelease()
+	c.recordPerNodeLoss()
+	c.markLostHoldRetaken(events)
+	c.detectRewrite()
+	c.markLostHoldReleased()
 }
 
-// noteLostRelease records that the holder of a lost hold has finished. From then on the alarm is about the past.
-func (c *Case) noteLostRelease() {
+// markLostHoldReleased records that the holder of a lost hold has finished. From then on the alarm is about the past.
+func (c *Case) markLostHoldReleased() {
 	h := c.lost()
 	if h == nil || h.released || !h.unique {
 		return
@@ -112,8 +112,8 @@ func (c *Case) noteLostRelease() {
 	c.keepLoss(&next)
 }
 
-// noteNextHolder records that a lost lock was acquired again, and marks the event of that acquisition.
-func (c *Case) noteNextHolder(events []Event) {
+// markLostHoldRetaken records that a lost lock was acquired again, and marks the event of that acquisition.
+func (c *Case) markLostHoldRetaken(events []Event) {
 	now, _ := c.verdict.holder()
 	h := c.lost()
 	if h == nil || h.retaken {
@@ -142,9 +142,9 @@ func (c *Case) noteNextHolder(events []Event) {
 	}
 }
 
-// noteRewrite detects a non-unique value that comes back with a new TTL on nodes that may have lost it. A
+// detectRewrite detects a non-unique value that comes back with a new TTL on nodes that may have lost it. A
 // polling client reacquires a lost lock before any read finds it missing.
-func (c *Case) noteRewrite() {
+func (c *Case) detectRewrite() {
 	tr := c.track
 	away := 0
 	back := false
@@ -180,8 +180,8 @@ func (c *Case) noteRewrite() {
 	}
 }
 
-// noteLoss records the hold that an event ends as lost, if there is evidence of data loss or eviction.
-func (c *Case) noteLoss(e *Event) {
+// recordLoss records the hold that an event ends as lost, if there is evidence of data loss or eviction.
+func (c *Case) recordLoss(e *Event) {
 	tr := c.track
 	if !e.Forgotten() {
 		if c.endOf(tr.holder, tr.expiry) != Released || !c.evictedSince(tr.holder) {
@@ -196,7 +196,7 @@ func (c *Case) noteLoss(e *Event) {
 	// A shared lock allows other holders. A certain loss is not replaced by a possible one.
 	old := c.lost()
 	certainLossReported := old != nil && c.mayRelyOn(old) && !old.possible
-	if tr.lastRead.Shared() || certainLossReported && !e.surelyLost() {
+	if tr.lastRead.Shared() || certainLossReported && !e.certainlyLost() {
 		return
 	}
 
@@ -207,7 +207,7 @@ func (c *Case) noteLoss(e *Event) {
 		firstSeen: tr.firstSeen().Time(),
 		at:        c.now,
 		expiry:    tr.expiry,
-		possible:  !e.surelyLost(),
+		possible:  !e.certainlyLost(),
 	}
 	h.released = e.Why().Has(CauseRestDeleted)
 	h.unique = !tr.holder.tokenUnknown && hasOneWriter(tr.lastRead, h.token)
@@ -398,7 +398,7 @@ func (c *Case) goneFindings() []Finding {
 				Text:     "Lock " + lossAt(e.Why().Loss(), e.At) + ". The holder may still be running.",
 			}
 			h := c.lost()
-			if h != nil && c.mayRelyOn(h) && e.surelyLost() {
+			if h != nil && c.mayRelyOn(h) && e.certainlyLost() {
 				f.Severity = High
 			}
 			if h != nil && !h.retaken { // no row names the holder of a free lock
@@ -409,7 +409,7 @@ func (c *Case) goneFindings() []Finding {
 				f.Text = "Lock " + lossAt(e.Why().Loss(), e.At) + ". The " + holderSentRelease + "."
 				f.Advice = pastOverlapAdvice
 			}
-			if !c.lock.Sure() {
+			if !c.lock.IsCertain() {
 				f.Severity = Low
 			}
 			return []Finding{f}

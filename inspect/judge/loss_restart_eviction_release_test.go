@@ -36,7 +36,7 @@ func TestATracedReleaseEndsALossOnlyIfItsHolderHasFinished(t *testing.T) {
 		hold := has(c.token, time.Hour)
 		s.loseQuorum(hold)
 		s.step(next, next, next, hold, hold)
-		s.track.Holds.NoteFailedRelease("lock:x", trace.TokenHash(c.released), s.now)
+		s.track.Holds.RecordFailedRelease("lock:x", trace.TokenHash(c.released), s.now)
 		s.step(next, next, next, c.remainder, c.remainder)
 		l, _ := s.step(next, next, next, c.remainder, c.remainder)
 		isPast := slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.Advice == pastOverlapAdvice })

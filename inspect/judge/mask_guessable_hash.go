@@ -35,7 +35,7 @@ func (l *Lock) withHiddenHashes() (*Lock, bool) {
 	})
 	out.Findings = edited(l.Findings, func(f *Finding) { hideHashes(&f.Text, &f.Advice, &f.Undated) })
 	out.History = replaced(l.History, withHiddenHashes)
-	out.Heard = l.Heard.withClients(func(c *HeardClient) { hideHashes(&c.Token) })
+	out.TraceResult = l.TraceResult.withClients(func(c *TracedClient) { hideHashes(&c.Token) })
 
 	// Once a trace has confirmed the lock its value is shown, and the traced holds must still match that.
 	isShown := func(o Owner) bool {
@@ -66,7 +66,7 @@ func withHiddenHashes(e Event) (Event, bool) {
 }
 
 // withClients returns a copy in which each holder and waiter is edited. h may be nil.
-func (h *Heard) withClients(edit func(*HeardClient)) *Heard {
+func (h *TraceResult) withClients(edit func(*TracedClient)) *TraceResult {
 	if h == nil {
 		return nil
 	}

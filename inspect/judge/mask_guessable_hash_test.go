@@ -17,7 +17,7 @@ func printed(s Snapshot) string {
 		text += fmt.Sprint(e.Why())
 	}
 	for _, l := range s.Locks {
-		text += fmt.Sprint(l.Owners, l.Copies, l.Findings, l.History, l.Traced, l.Heard)
+		text += fmt.Sprint(l.Owners, l.Copies, l.Findings, l.History, l.Traced, l.TraceResult)
 	}
 	return text
 }
@@ -34,7 +34,7 @@ func TestOnlyGuessableHashesAreHidden(t *testing.T) {
 		l, _ := s.step(has(values[1], time.Minute))
 		traced := l
 		traced.Traced = &Traced{Holds: []TracedHold{{TokenHash: trace.TokenHash(values[1])}}}
-		traced.Heard = &Heard{Holders: []HeardClient{{Token: l.Owners[0].Token}}}
+		traced.TraceResult = &TraceResult{Holders: []TracedClient{{Token: l.Owners[0].Token}}}
 		snapshot := Snapshot{Locks: []*Lock{&traced}, Events: l.History}
 		before := printed(snapshot)
 

@@ -90,10 +90,10 @@ func (l *Lock) withMaskedNames() (*Lock, bool) {
 	out.Copies = edited(l.Copies, func(c *Copy) {
 		m.apply(value, &c.Token)
 		c.Tokens = edited(c.Tokens, func(token *string) { m.apply(value, token) })
-		m.apply(m.Note, &c.Error)
+		m.apply(m.MaskFreeText, &c.Error)
 	})
 	out.WaiterList = edited(l.WaiterList, func(w *dialect.Waiter) { m.holder(&w.Token, &w.Owner) })
-	out.Heard = l.Heard.withClients(func(c *HeardClient) {
+	out.TraceResult = l.TraceResult.withClients(func(c *TracedClient) {
 		m.apply(value, &c.Token)
 		m.apply(m.Client, &c.User, &c.Name, &c.Library)
 	})

@@ -15,7 +15,7 @@ var ownTexts = []string{
 	".Library", ".Kind", ".Type", ".Candidates", ".Habits.Consequence", ".State", ".Flags", ".Owners.Votes",
 	".Companion.Type", ".Companion.Role", ".Companions.Type", ".Companions.Role",
 	".Copies.Node", ".Copies.Answer", ".Copies.Type", ".Copies.Change",
-	".Findings.ID", ".Findings.Severity", ".Told.Details.Label", ".Heard.Holders.Addr", ".Heard.Waiters.Addr",
+	".Findings.ID", ".Findings.Severity", ".Told.Details.Label", ".TraceResult.Holders.Addr", ".TraceResult.Waiters.Addr",
 }
 
 // eachString visits the exported strings below a value. With fills, it first gives each slice and pointer an element.

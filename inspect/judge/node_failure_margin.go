@@ -15,9 +15,9 @@ type Margin struct {
 	// Locks is how many locks survive Spare node failures and no more.
 	Locks, Spare int
 
-	nodes  []string // in the order of the locks' copies
-	stored []int    // how many of the locks each node stores
-	unsure bool     // a node that could not be read may store one of them too
+	nodes     []string // in the order of the locks' copies
+	stored    []int    // how many of the locks each node stores
+	uncertain bool     // a node that could not be read may store one of them too
 }
 
 // Add counts a lock if its margin is no larger than that of the locks counted so far.
@@ -30,7 +30,7 @@ func (m *Margin) Add(l *Lock) {
 		return
 	}
 	// The nodes of a hot lock are read at different times, so its votes show no margin.
-	if !l.Sure() || l.Hot() {
+	if !l.IsCertain() || l.Hot() {
 		return
 	}
 	mayBeRace := spare == 0 && !l.Has(Degraded)
@@ -47,7 +47,7 @@ func (m *Margin) Add(l *Lock) {
 			m.stored[i]++
 		}
 	}
-	m.unsure = m.unsure || len(l.unread()) > 0
+	m.uncertain = m.uncertain || len(l.unread()) > 0
 }
 
 // voters are the nodes that store any of the locks.
@@ -66,7 +66,7 @@ func (m Margin) String() string {
 		return ""
 	}
 	lose := func(n int) string {
-		if m.unsure {
+		if m.uncertain {
 			return fmt.Sprintf("%d %s may lose quorum", n, plural(n, "lock", "locks"))
 		}
 		return fmt.Sprintf("%d %s quorum", n, plural(n, "lock loses", "locks lose"))

@@ -445,7 +445,7 @@ func TestQuarantineFindings(t *testing.T) {
 				t.Errorf("%q does not say %q", got[0].Text, c.says)
 			}
 			if len(got) > 0 && strings.Contains(got[0].Advice, "doctor --probe") != d.admits() {
-				t.Errorf("the advice %q must name the probe exactly if that can end the quarantine", got[0].Advice)
+				t.Errorf("the advice %q must name doctor --probe exactly if that can end the quarantine", got[0].Advice)
 			}
 			if len(got) > 0 && !strings.Contains(got[0].Text, "ignore the quarantine") {
 				t.Errorf("%q does not mention other clients", got[0].Text)

@@ -67,7 +67,7 @@ func (all nodeHistories) of(node string) *nodeHistory {
 // past returns the history of a ballot's node.
 func (c *Case) past(b *Ballot) *nodeHistory { return c.nodes.of(b.Node.Name) }
 
-func (h *nodeHistory) noteOutage(at time.Time) {
+func (h *nodeHistory) recordOutage(at time.Time) {
 	if at.After(h.lastOutage) {
 		h.lastOutage = at
 	}
@@ -75,22 +75,22 @@ func (h *nodeHistory) noteOutage(at time.Time) {
 
 func (h *nodeHistory) clearOutage() { h.lastOutage = time.Time{} }
 
-func (h *nodeHistory) noteDown(at time.Time) {
-	h.noteOutage(at)
+func (h *nodeHistory) markDown(at time.Time) {
+	h.recordOutage(at)
 	h.downSince = cmp.Or(h.downSince, at)
 	h.started = time.Time{}
 	h.failover = nil
 }
 
-// noteReturn takes nil if the node has the same primary as before.
-func (h *nodeHistory) noteReturn(failover *Failover) {
+// markUp takes nil if the node has the same primary as before.
+func (h *nodeHistory) markUp(failover *Failover) {
 	h.downSince = time.Time{}
 	h.failover = failover
 }
 
-func (h *nodeHistory) noteRestart() { h.started = h.lastOutage }
+func (h *nodeHistory) markRestarted() { h.started = h.lastOutage }
 
-func (h *nodeHistory) noteEviction(at time.Time) {
+func (h *nodeHistory) recordEviction(at time.Time) {
 	h.hasEvictionCount = true
 	if at.Sub(h.evicted.to) > routineEviction {
 		h.evicted.from = at
@@ -120,12 +120,12 @@ func (h *nodeHistory) readServer(f *evidence.Facts) {
 	h.replacedData = timeorder.Later(h.replacedData, f.FlushedBy)
 }
 
-// noteCounts takes the counts of evicted and expired keys, and the last flush.
-func (h *nodeHistory) noteCounts(f *evidence.Facts, stepBefore time.Time) {
+// updateCounts takes the counts of evicted and expired keys, and the last flush.
+func (h *nodeHistory) updateCounts(f *evidence.Facts, stepBefore time.Time) {
 	if !h.hasEvictionCount && f.Evicted.Value > 0 {
 		h.evicted = period{to: f.At.Add(-time.Second)} // at some time before the first read
 	}
-	h.noteEviction(f.EvictedAt)
+	h.recordEviction(f.EvictedAt)
 	if !f.FlushedBy.Equal(h.flushed.to) {
 		h.flushed = flush{period: period{f.FlushedAfter, f.FlushedBy}, stepBefore: stepBefore}
 	}
@@ -134,8 +134,8 @@ func (h *nodeHistory) noteCounts(f *evidence.Facts, stepBefore time.Time) {
 	h.noExpiry = evidence.Maybe[period]{Value: period{f.ExpiredAt, f.At}, Known: countsExpiries}
 }
 
-// noteReply reports whether the reply ends a gap.
-func (h *nodeHistory) noteReply(firstAsked, at time.Time, interval time.Duration) (endsGap bool) {
+// recordReply reports whether the reply ends a gap.
+func (h *nodeHistory) recordReply(firstAsked, at time.Time, interval time.Duration) (endsGap bool) {
 	endsGap = at.Sub(cmp.Or(h.replied, firstAsked)) > shortestGap(interval)
 	h.replied = at
 	if endsGap {

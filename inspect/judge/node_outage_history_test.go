@@ -10,20 +10,20 @@ import (
 func TestANewOutageEndsWhatWasKnownOfTheLastReturn(t *testing.T) {
 	down := time.Unix(1_000, 0)
 	var h nodeHistory
-	h.noteDown(down)
-	h.noteDown(down.Add(time.Second))
+	h.markDown(down)
+	h.markDown(down.Add(time.Second))
 	if !h.downSince.Equal(down) {
 		t.Errorf("the outage began at %v", h.downSince)
 	}
 
-	h.noteReturn(new(Failover))
-	h.noteRestart()
+	h.markUp(new(Failover))
+	h.markRestarted()
 	later := down.Add(time.Minute)
 	if !h.downSince.IsZero() || h.failover == nil || !h.restartedBefore(later) {
 		t.Errorf("after the return: %+v", h)
 	}
 
-	h.noteDown(later)
+	h.markDown(later)
 	if h.failover != nil || h.restartedBefore(later) || !h.wasAwaySince(later.Add(-time.Second)) {
 		t.Errorf("in the next outage: %+v", h)
 	}
@@ -44,7 +44,7 @@ func TestOnlyAPrimarysCountRulesOutAnExpiry(t *testing.T) {
 		{"no count", evidence.Facts{Role: "master"}, false},
 	} {
 		c.facts.At = now
-		h.noteCounts(&c.facts, now)
+		h.updateCounts(&c.facts, now)
 		if got := h.expiredNoKey(period{now.Add(-time.Second), now}); got != c.want {
 			t.Errorf("%s: expired no key: %v", c.name, got)
 		}

@@ -70,7 +70,7 @@ func (d DeploymentFacts) quarantineRemedy(now time.Time) string {
 	if !d.admits() {
 		return "Restore the nodes that are down: a quarantine ends only once enough other nodes show which locks were lost."
 	}
-	const probe = "run dlock doctor --probe, and again after 15 s."
+	const runDoctor = "run dlock doctor --probe, and again after 15 s."
 	for i := range d.Servers {
 		s := &d.Servers[i]
 		o := s.Facts.Marker.Obstacle
@@ -78,7 +78,7 @@ func (d DeploymentFacts) quarantineRemedy(now time.Time) string {
 		case o == nil || s.Resting(now).IsZero():
 		case len(o.Keys) == 0:
 			return "The quarantine cannot be shortened, because a node rejects SCAN. " +
-				"Run ACL SETUSER USER +scan for the lock clients on each node. If no client is running, then " + probe
+				"Run ACL SETUSER USER +scan for the lock clients on each node. If no client is running, then " + runDoctor
 		default:
 			var keys []string
 			for _, key := range o.Keys {
@@ -87,10 +87,10 @@ func (d DeploymentFacts) quarantineRemedy(now time.Time) string {
 			return fmt.Sprintf("The quarantine cannot be shortened, because %s has another library's value under %s, "+
 				"which a dlock client may hold. Find that value with dlock get KEY, "+
 				"and delete it with dlock release KEY --token VALUE. If no client is running, then %s",
-				s.Name, list(keys), probe)
+				s.Name, list(keys), runDoctor)
 		}
 	}
-	return "Running dlock clients end a quarantine about 13 s after their next request. If there are none, " + probe
+	return "Running dlock clients end a quarantine about 13 s after their next request. If there are none, " + runDoctor
 }
 
 const holdersInQuarantine = "A running holder loses its lock unless a quorum of reachable nodes still has it, " +

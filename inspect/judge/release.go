@@ -212,7 +212,7 @@ type NodeOutcome struct {
 	otherEnded   bool   // that read no longer showed the other token that the node had before
 	tokenRemains bool   // the token is still there, possibly from another holder: OutChanged
 	change       Change // why the step was stopped, if tokenRemains
-	unsure       bool   // the release was sent but got no reply: OutNotReached
+	unanswered   bool   // the release was sent but got no reply: OutNotReached
 	unsent       bool   // the release is known not to have reached the node: OutNotReached
 	confirmed    bool   // the node replied that it executed the whole release
 	midFailover  bool   // a failover was in progress: OutNotReached
@@ -230,10 +230,10 @@ func (o *NodeOutcome) failed(err error, done string) {
 	o.Detail = f.Text
 	if f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut {
 		o.Outcome = OutNotReached
-		o.unsure = !f.Unsent
+		o.unanswered = !f.Unsent
 		o.unsent = f.Unsent
 	}
-	if o.unsure {
+	if o.unanswered {
 		o.Detail += ", so it may have been " + done
 	}
 }

@@ -99,7 +99,7 @@ func (e *Execution) Sent(step int, effect dialect.Effect, err error) {
 func (e *Execution) LooksBack(renewal time.Duration) []time.Duration {
 	span := min(max(recheckFor, e.Plan.Recheck, renewal), maxRecheck)
 	switch {
-	case e.unsure():
+	case e.hasUnanswered():
 		span = maxRecheck
 	case countOf(e.Nodes, OutReleased) == 0:
 		return []time.Duration{0}
@@ -107,10 +107,10 @@ func (e *Execution) LooksBack(renewal time.Duration) []time.Duration {
 	return []time.Duration{span / 5, span / 2, span}
 }
 
-// unsure reports whether a reply was lost from a node that may soon be reachable again.
-func (e *Execution) unsure() bool {
+// hasUnanswered reports whether a reply was lost from a node that may soon be reachable again.
+func (e *Execution) hasUnanswered() bool {
 	for n, o := range e.Nodes {
-		if o.Outcome == OutNotReached && o.unsure && !e.hangs[n] {
+		if o.Outcome == OutNotReached && o.unanswered && !e.hangs[n] {
 			return true
 		}
 	}
@@ -170,7 +170,7 @@ func (e *Execution) Missed(step int, err error) {
 
 // Settled reports whether further follow-up reads would change nothing.
 func (e *Execution) Settled() bool {
-	return countOf(e.Nodes, OutCameBack) >= e.quorum || countOf(e.Nodes, OutReleased) == 0 && !e.unsure()
+	return countOf(e.Nodes, OutCameBack) >= e.quorum || countOf(e.Nodes, OutReleased) == 0 && !e.hasUnanswered()
 }
 
 // free counts the nodes that could grant the lock.
@@ -371,11 +371,11 @@ func correctedWithToken(o NodeOutcome, s evidence.Sample, step Step, p Plan) Nod
 	case step.isReplica:
 		o.Expiry = s.Expiry()
 		o.Detail = "it is a replica, and still has its copy"
-	case o.unsure:
+	case o.unanswered:
 		// The release may still be executed, but further reads would not help.
 		o.Expiry = s.Expiry()
 		o.Detail = "no reply to the release, and the token is still there"
-		o.unsure = false
+		o.unanswered = false
 		if p.Weak {
 			o.Detail = "no reply to the release; the key has the same value, possibly from a new holder"
 		}

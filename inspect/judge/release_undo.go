@@ -188,7 +188,7 @@ func (u *Undoing) FailingOver() {
 
 // TakeBack returns the rollback, which repeats the release, for a step that has or may have written.
 func (u *Undoing) TakeBack(step int, now time.Time) (a evidence.Action, needed bool) {
-	if o := u.Nodes[step]; o.Outcome != OutPutBack && !o.unsure {
+	if o := u.Nodes[step]; o.Outcome != OutPutBack && !o.unanswered {
 		return a, false
 	}
 	return u.Plan.Steps[step].release(now), true
@@ -197,7 +197,7 @@ func (u *Undoing) TakeBack(step int, now time.Time) (a evidence.Action, needed b
 // TookBack records a server's reply to the rollback.
 func (u *Undoing) TookBack(step int, effect dialect.Effect, err error) {
 	switch o := &u.Nodes[step]; {
-	case o.unsure && effect != dialect.Deleted: // the write may arrive yet
+	case o.unanswered && effect != dialect.Deleted: // the write may arrive yet
 		o.Expiry = u.Plan.Steps[step].Expiry
 	case err != nil:
 		o.Detail = "could not be rolled back: " + evidence.FailureOf(err).Text

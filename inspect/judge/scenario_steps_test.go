@@ -1033,6 +1033,6 @@ func TestMinorityDoesNotProlongTheLease(t *testing.T) {
 	}
 	l, _ := newStage(t, 3, Rules{}).step(a, nil, nil)
 	if _, atMost := l.LeaseEnd(); !atMost {
-		t.Error("sure of a lease whose quorum was never seen")
+		t.Error("certain of a lease whose quorum was never seen")
 	}
 }

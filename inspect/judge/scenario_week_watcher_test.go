@@ -236,7 +236,7 @@ func watchLife(t *testing.T, l life, draws *rand.Rand) (outcomes []*holdOutcome)
 		for key, lock := range w.poll(server) {
 			if h := server.keys[key]; h != nil {
 				byHold[h] = cmp.Or(byHold[h], &holdOutcome{hold: h})
-				byHold[h].note(w, lock)
+				byHold[h].update(w, lock)
 			}
 		}
 	}
@@ -263,7 +263,7 @@ type holdOutcome struct {
 	isCompared bool
 }
 
-func (o *holdOutcome) note(w *weekWatcher, l *Lock) {
+func (o *holdOutcome) update(w *weekWatcher, l *Lock) {
 	h := o.hold
 	at := w.polled
 	switch status := l.Status(); {

@@ -10,9 +10,9 @@ import (
 // Sightings derives events by comparing independent snapshots, such as those that a cron job has saved. The
 // zero value is ready to use.
 type Sightings struct {
-	locks map[string]lastKnown
-	up    map[string]bool
-	sure  time.Time // the time of the last snapshot that would have shown every held lock
+	locks        map[string]lastKnown
+	up           map[string]bool
+	lastComplete time.Time // the time of the last snapshot that would have shown every held lock
 }
 
 // lastKnown is a lock as it was when its state was last known.
@@ -33,7 +33,7 @@ func (s lastKnown) holding() (Owner, bool) {
 // Next adds the next snapshot, and returns the events since the previous one.
 func (v *Sightings) Next(s *Snapshot) (events []Event) {
 	// If all nodes are up, an incomplete snapshot means that its scan was cut short.
-	sure := s.Complete || !s.Blind() && s.Target.Up() < len(s.Target.Nodes)
+	showsAllHeld := s.Complete || !s.Blind() && s.Target.Up() < len(s.Target.Nodes)
 	up := make(map[string]bool)
 	for _, n := range s.Target.Nodes {
 		up[n.Name] = n.Up()
@@ -52,15 +52,15 @@ func (v *Sightings) Next(s *Snapshot) (events []Event) {
 		delete(v.locks, l.ID.Key)
 		if l.State == Unknown && was.Lock != nil {
 			now = was
-		} else if !v.sure.IsZero() {
-			was.at = cmp.Or(was.at, v.sure)
+		} else if !v.lastComplete.IsZero() {
+			was.at = cmp.Or(was.at, v.lastComplete)
 			events = appendChange(events, l, was, now)
 		}
 		locks[l.ID.Key] = now
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(v.locks)) {
-		if was := v.locks[key]; sure {
+		if was := v.locks[key]; showsAllHeld {
 			events = appendChange(events, was.Lock, was, lastKnown{at: s.At})
 		} else {
 			locks[key] = was
@@ -68,8 +68,8 @@ func (v *Sightings) Next(s *Snapshot) (events []Event) {
 	}
 	v.locks = locks
 	v.up = up
-	if sure {
-		v.sure = s.At
+	if showsAllHeld {
+		v.lastComplete = s.At
 	}
 	return events
 }
@@ -77,7 +77,7 @@ func (v *Sightings) Next(s *Snapshot) (events []Event) {
 func appendChange(events []Event, l *Lock, was, now lastKnown) []Event {
 	add := func(kind EventKind, o Owner, r Reason) []Event {
 		r.Unseen = max(time.Second, now.at.Sub(was.at).Round(time.Second))
-		e := Event{At: now.at, Kind: kind, Key: l.ID.Key, Token: o.Token, Owner: o.Name, Perhaps: !l.Sure()}
+		e := Event{At: now.at, Kind: kind, Key: l.ID.Key, Token: o.Token, Owner: o.Name, Perhaps: !l.IsCertain()}
 		return append(events, *e.withReason(r))
 	}
 	before, wasHeld := was.holding()

@@ -123,7 +123,7 @@ func (l *Lock) Standing(now time.Time) Standing {
 		return Lapsed
 	case l.Stated.IsLeader():
 		return Leading
-	case !l.Sure():
+	case !l.IsCertain():
 		return Unstated
 	case isLimited && (start.IsZero() || now.Sub(start) > limit+holds.PollDelay):
 		return AgeUnknown

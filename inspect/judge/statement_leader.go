@@ -98,8 +98,8 @@ func (c *LeaderCheck) Reset() {
 	}
 }
 
-// NotePending counts a key that was found, and is not in the snapshot yet.
-func (c *LeaderCheck) NotePending(key string) {
+// CountPending counts a key that was found, and is not in the snapshot yet.
+func (c *LeaderCheck) CountPending(key string) {
 	for i := range c.followed {
 		if c.followed[i].statement.Matches(key) {
 			c.followed[i].count.unread++

@@ -62,7 +62,7 @@ const (
 	isPartial            // on a minority of nodes
 	isUndecided          // split or unknown
 	isInHandoff          // a hot lock, read between two holds
-	isUnsure             // a key that may be data
+	isUncertain          // a key that may be data
 	isGone
 
 	// A problem that belongs to the lock, and not to one hold, lasts while it is free.
@@ -71,12 +71,12 @@ const (
 
 func (l *Lock) presence() presence {
 	switch {
-	case l.State != Held && l.Hot() && l.Sure():
+	case l.State != Held && l.Hot() && l.IsCertain():
 		return isInHandoff
 	case l.State == Expired:
 		return isGone
-	case !l.Sure():
-		return isUnsure
+	case !l.IsCertain():
+		return isUncertain
 	case l.State == Held:
 		return isHeld
 	case l.State == Partial:
@@ -102,7 +102,7 @@ var statusRules = []statusRule{
 	ofCopies(CopiesSplit),
 	{Status{StatusTwoHolders, false}, true, isHeld | isPartial | isBetweenHolds, (*Lock).overlapTraced},
 	{Status{StatusDeadlock, true}, true, isHeld, unlessMuted(evidence.FindingDeadlock)},
-	{Status{StatusBlocking, false}, true, isHeld, (*Lock).surelyBlocking},
+	{Status{StatusBlocking, false}, true, isHeld, (*Lock).certainlyBlocking},
 	{Status{StatusLost, false}, true, isHeld | isPartial | isGone, (*Lock).lostInRestart},
 	// For a lock with no TTL, this status says more than the next: clients may wait forever.
 	{Status{StatusBlocking, true}, true, isHeld | isPartial, (*Lock).likelyBlocking},
@@ -115,7 +115,7 @@ var statusRules = []statusRule{
 	ofCopies(CopiesPartial),
 	ofCopies(CopiesUnknown),
 	ofCopies(CopiesDegraded),
-	{Status{StatusLost, true}, true, isGone, func(l *Lock) bool { return l.Sure() && l.endedEarly() && !l.Muted }},
+	{Status{StatusLost, true}, true, isGone, func(l *Lock) bool { return l.IsCertain() && l.endedEarly() && !l.Muted }},
 	{Status{StatusChained, false}, false, isHeld, unlessMuted(evidence.FindingChained)},
 	{Status{StatusLeaked, false}, false, isHeld, unlessMuted(evidence.FindingLeaked)},
 	// Every hold of a hot lock is short, so that its expiry says nothing.
@@ -124,8 +124,8 @@ var statusRules = []statusRule{
 	{Status{StatusHot, false}, false, isHeld | isInHandoff, (*Lock).Hot},
 	{Status{StatusHeld, false}, false, isHeld, nil},
 	ofCopies(CopiesStray),
-	{Status{StatusPerhaps, false}, false, isUnsure | isGone, (*Lock).possibleLock},
-	{Status{StatusData, false}, false, isUnsure, nil},
+	{Status{StatusPerhaps, false}, false, isUncertain | isGone, (*Lock).possibleLock},
+	{Status{StatusData, false}, false, isUncertain, nil},
 	{Status{StatusNoLock, false}, false, isGone, func(l *Lock) bool { return l.Companion != nil }},
 	{Status{StatusExpired, false}, false, isGone, (*Lock).endedByExpiry},
 	{Status{StatusReleased, false}, false, isGone, nil},
@@ -178,7 +178,7 @@ func (s Status) Problem() bool {
 
 // possibleLock reports whether the key may be a lock, and still exists or has ended early.
 func (l *Lock) possibleLock() bool {
-	if l.Has(Data) || l.Sure() {
+	if l.Has(Data) || l.IsCertain() {
 		return false
 	}
 	return l.State != Expired || l.endedEarly()
@@ -196,14 +196,14 @@ func (l *Lock) overlapTraced() bool {
 }
 
 // hasOwnAlarm is false for a muted lock, and if another lock or a greater danger has the alarm.
-func (l *Lock) hasOwnAlarm() bool { return !l.Muted && !l.chained() && !l.retakenAfterSureLoss() }
+func (l *Lock) hasOwnAlarm() bool { return !l.Muted && !l.chained() && !l.retakenAfterCertainLoss() }
 
 // stalled reports whether the watchdog of the lock's library has stopped, long before the lock expires.
 func (l *Lock) stalled() bool { return l.hasFindingAt(High, evidence.FindingRenewalStopped) }
 
 // mayStayForever reports whether the lock has no TTL and is not known to be young, in which case the finding is low.
 func (l *Lock) mayStayForever() bool {
-	return l.Has(NoExpiry) && !l.hasFindingAt(Low, evidence.FindingNoExpiry) && !l.retakenAfterSureLoss()
+	return l.Has(NoExpiry) && !l.hasFindingAt(Low, evidence.FindingNoExpiry) && !l.retakenAfterCertainLoss()
 }
 
 func (l *Lock) hasFindingAt(s Severity, id string) bool {
@@ -222,12 +222,12 @@ func unlessMuted(finding string) func(*Lock) bool {
 // mayHaveTwoHolders applies to an unknown lock only if all nodes were read, as with a different token on each node.
 func (l *Lock) mayHaveTwoHolders() bool {
 	if l.State == Unknown && !l.Hot() {
-		return l.retakenAfterSureLoss() && len(l.Untold()) == 0
+		return l.retakenAfterCertainLoss() && len(l.Untold()) == 0
 	}
-	return l.Retaken() && !l.Muted || l.retakenAfterSureLoss()
+	return l.Retaken() && !l.Muted || l.retakenAfterCertainLoss()
 }
 
-func (l *Lock) retakenAfterSureLoss() bool { return l.hasConfirmedFinding(evidence.FindingRetaken) }
+func (l *Lock) retakenAfterCertainLoss() bool { return l.hasConfirmedFinding(evidence.FindingRetaken) }
 
 // longHeld excludes an old lock that is known to have no waiters: a leader's lock is held for hours.
 func (l *Lock) longHeld() bool {
@@ -245,7 +245,7 @@ func (l *Lock) lostInRestart() bool {
 		return true
 	}
 	_, end := l.LastEnd()
-	return end != nil && end.surelyLost() && l.Sure()
+	return end != nil && end.certainlyLost() && l.IsCertain()
 }
 
 // endedEarly reports whether a lock that is gone was lost in a restart or possibly evicted.

@@ -260,7 +260,7 @@ func (l *Lock) conclude(a *Assessment, now time.Time) Conclusion {
 		return SeemsSuspect
 	case stopped && !a.FreesItself:
 		return SeemsSuspect
-	case a.Usual.Exceeded && l.Sure(), a.LacksTTL:
+	case a.Usual.Exceeded && l.IsCertain(), a.LacksTTL:
 		return SeemsSuspect
 	case l.releases(a, now):
 		return SeemsHealthy
@@ -279,7 +279,7 @@ func (l *Lock) isKeptOnPurpose(a *Assessment) bool {
 
 // keepsQueueing reports whether a trace shows a long queue, which a lock can have although its holds end.
 func (l *Lock) keepsQueueing() bool {
-	if l.Traced == nil || l.Heard == nil {
+	if l.Traced == nil || l.TraceResult == nil {
 		return false
 	}
 	waiters := 0
@@ -336,7 +336,7 @@ func (l *Lock) outlastsSimilar(g *Group, a *Assessment, now time.Time) bool {
 		return false
 	case l.outlastsSiblings && l.Renewals == 0 && !g.HasHistory():
 		return true
-	case !l.Sure() || !a.isWanted(): // the weaker evidence below would single out a healthy long job
+	case !l.IsCertain() || !a.isWanted(): // the weaker evidence below would single out a healthy long job
 		return false
 	case a.Age.OutlastsShortHolds(g, now):
 		return true

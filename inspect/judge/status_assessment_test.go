@@ -75,7 +75,7 @@ func withFinding(id string) change {
 }
 
 func tracedHolder(closed bool) change {
-	return func(s *scene) { s.Heard = &Heard{Holders: []HeardClient{{Token: "t", Closed: closed}}} }
+	return func(s *scene) { s.TraceResult = &TraceResult{Holders: []TracedClient{{Token: "t", Closed: closed}}} }
 }
 
 func gone(s *scene) { s.State, s.Owners, s.Expiry = Expired, nil, evidence.Expiry{} }

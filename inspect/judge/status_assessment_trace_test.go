@@ -16,7 +16,7 @@ func TestWhatATraceAddsToAnAssessment(t *testing.T) {
 	heldFor := func(age time.Duration) *Lock {
 		return &Lock{
 			State: Held, Owners: []Owner{{Token: "token", Holds: true}}, HeldSince: now.Add(-age),
-			Expiry: evidence.Expiry{At: now.Add(time.Hour)}, FullTTL: time.Hour + age, Heard: &Heard{At: now, Acquisitions: 9},
+			Expiry: evidence.Expiry{At: now.Add(time.Hour)}, FullTTL: time.Hour + age, TraceResult: &TraceResult{At: now, Acquisitions: 9},
 		}
 	}
 	queue := func(clients int, waited time.Duration) *Lock {
@@ -40,7 +40,7 @@ func TestWhatATraceAddsToAnAssessment(t *testing.T) {
 	}
 
 	triedOnce := heldFor(20 * time.Second)
-	triedOnce.Heard = &Heard{At: now, FailedAttempts: 1}
+	triedOnce.TraceResult = &TraceResult{At: now, FailedAttempts: 1}
 	a := triedOnce.Assess(nil, now)
 	if a.Demand.Refused != 1 || !a.Suspect() {
 		t.Errorf("an attempt from before the first read: %+v", a)
@@ -56,24 +56,24 @@ func TestWhatATraceAddsToAnAssessment(t *testing.T) {
 
 func TestDataThatClientsKeepTryingIsOnlyASuspect(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
-	waiter := []HeardClient{{Addr: "10.0.0.1:1", Certain: true, Count: 1}}
+	waiter := []TracedClient{{Addr: "10.0.0.1:1", Certain: true, Count: 1}}
 	for _, c := range []struct {
 		key    string
-		traced Heard
+		traced TraceResult
 		want   bool
 	}{
-		{"shop.invoices", Heard{FailedAttempts: 9, Waiters: waiter}, true},
-		{"shop.invoices", Heard{FailedAttempts: 1}, true},
-		{"shop.invoices", Heard{}, false},
-		{"shop.invoices", Heard{FailedAttempts: 9, Acquisitions: 1}, false},
-		{"cache:invoices", Heard{FailedAttempts: 9, Waiters: waiter}, false},
+		{"shop.invoices", TraceResult{FailedAttempts: 9, Waiters: waiter}, true},
+		{"shop.invoices", TraceResult{FailedAttempts: 1}, true},
+		{"shop.invoices", TraceResult{}, false},
+		{"shop.invoices", TraceResult{FailedAttempts: 9, Acquisitions: 1}, false},
+		{"cache:invoices", TraceResult{FailedAttempts: 9, Waiters: waiter}, false},
 	} {
 		data := &Lock{
 			ID: ID{Key: c.key}, State: Held, Flags: []Flag{Data}, Owners: []Owner{{Token: "1", Holds: true}},
 			Expiry: evidence.Expiry{Never: true}, HeldSince: now.Add(-time.Hour), HeldIsMinimum: true,
 		}
 		c.traced.At = now
-		a := data.WithHeard(c.traced).Assess(nil, now)
+		a := data.WithTraceResult(c.traced).Assess(nil, now)
 		if a.Suspect() != c.want || a.Status.Problem() || !data.Has(Data) {
 			t.Errorf("%s, %+v: %+v", c.key, c.traced, a)
 		}
@@ -81,7 +81,7 @@ func TestDataThatClientsKeepTryingIsOnlyASuspect(t *testing.T) {
 }
 
 func TestFailedAttemptsCountOnlyWhileTheHoldLasts(t *testing.T) {
-	tried := func(s *scene) { s.Heard = &Heard{FailedAttempts: 3} }
+	tried := func(s *scene) { s.TraceResult = &TraceResult{FailedAttempts: 3} }
 	_, held := assessed(tried)
 	_, ended := assessed(tried, gone)
 	if held.Demand.Refused != 3 || ended.Demand.Refused != 0 {
@@ -91,7 +91,9 @@ func TestFailedAttemptsCountOnlyWhileTheHoldLasts(t *testing.T) {
 
 func TestAMissedRenewalOutweighsAnEarlierTrace(t *testing.T) {
 	for tracedAgo, want := range map[time.Duration]Conclusion{time.Minute: SeemsAbandoned, time.Second: SeemsHung} {
-		traced := func(s *scene) { s.Heard = &Heard{At: before(tracedAgo), Holders: []HeardClient{{Token: "t"}}} }
+		traced := func(s *scene) {
+			s.TraceResult = &TraceResult{At: before(tracedAgo), Holders: []TracedClient{{Token: "t"}}}
+		}
 		_, a := assessed(usually(time.Second, time.Hour), acquired(5*time.Minute), renewedAgo(26*time.Second, 10*time.Second), traced)
 		if a.Conclusion != want {
 			t.Errorf("traced %v ago: %+v", tracedAgo, a)

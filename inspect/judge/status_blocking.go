@@ -5,10 +5,10 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// This file decides when a lock is BLOCKING, surely or likely. status.go ranks that among the other statuses.
+// This file decides when a lock is BLOCKING, certainly or likely. status.go ranks that among the other statuses.
 
-// surelyBlocking counts a single refused attempt on an overdue lock: a scheduler tries once and skips its run.
-func (l *Lock) surelyBlocking() bool {
+// certainlyBlocking counts a single refused attempt on an overdue lock: a scheduler tries once and skips its run.
+func (l *Lock) certainlyBlocking() bool {
 	overdue := l.Overdue() && !l.Muted && l.Demand().Certain()
 	return (l.blocks() || overdue) && !l.chained()
 }
@@ -32,7 +32,7 @@ func (l *Lock) Blocking() bool {
 
 // blocksAnyWaiter reports whether a known waiter would make the lock [Lock.Blocking].
 func (l *Lock) blocksAnyWaiter() bool {
-	if l.State != Held || !l.Sure() {
+	if l.State != Held || !l.IsCertain() {
 		return false
 	}
 	// The standbys of a leader wait for its named lock in MySQL for as long as it lives.

@@ -141,23 +141,23 @@ func (t *History) End() (changed []string) {
 // Add adds an event to the current step, or to the next if none is in progress.
 func (t *History) Add(e Event) {
 	if e.Kind == NodeFell {
-		t.nodes.of(e.Node).noteDown(e.At)
+		t.nodes.of(e.Node).markDown(e.At)
 	}
 	if e.Kind == NodeWentUp {
-		t.noteFailover(&e)
-		t.nodes.of(e.Node).noteReturn(e.Why().Failover)
+		t.recordFailover(&e)
+		t.nodes.of(e.Node).markUp(e.Why().Failover)
 	}
 	if e.Forced() && !t.extract {
 		t.Holds.Force(e.Key, trace.TokenHash(e.Token), e.At)
 	}
 	if e.Restarted() {
-		t.nodes.of(e.Node).noteRestart()
+		t.nodes.of(e.Node).markRestarted()
 	}
 	t.pending = append(t.pending, e)
 }
 
 // Away records an outage of a node, in which it may have lost its data.
-func (t *History) Away(node string, at time.Time) { t.nodes.of(node).noteOutage(at) }
+func (t *History) Away(node string, at time.Time) { t.nodes.of(node).recordOutage(at) }
 
 // WasAwaySince reports whether a node has had an outage after this time.
 func (t *History) WasAwaySince(node string, at time.Time) bool {

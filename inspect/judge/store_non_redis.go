@@ -190,7 +190,7 @@ func (c *Case) rememberListed() {
 	at := evidence.MomentOf(recorded)
 	// A row lock is held before it is visible. Any other hold began after the lock was last seen without it.
 	if at >= tr.start[pollWithout] || c.isRowLock() {
-		tr.start.note(earlierSighting, recorded)
+		tr.start.tighten(earlierSighting, recorded)
 	}
 }
 

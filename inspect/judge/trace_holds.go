@@ -7,7 +7,7 @@ import (
 	"dlock/inspect/internal/holds"
 )
 
-// Traced is the recent past of a lock as MONITOR samples have shown it. Unlike [Heard], it outlasts the
+// Traced is the recent past of a lock as MONITOR samples have shown it. Unlike [TraceResult], it outlasts the
 // present hold. It is immutable.
 type Traced struct {
 	// Holds has the latest ones, oldest first, and Waits the clients that waited at the last sample.

@@ -11,15 +11,15 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// Heard is the trace result of a lock: what MONITOR samples have shown. An Inspector takes no samples; the
-// live view adds them with [Lock.WithHeard].
-type Heard struct {
+// TraceResult is what MONITOR samples have shown of a lock. An Inspector takes no samples; the
+// live view adds them with [Lock.WithTraceResult].
+type TraceResult struct {
 	// At is the end of the last sample, and For the length of all samples together.
 	At  time.Time
 	For time.Duration
 	// Holders has the owners that could be named. Waiters has the certain ones first, and is then sorted by host.
 	// Those that sleep or retry rarely may be missing.
-	Holders, Waiters             []HeardClient
+	Holders, Waiters             []TracedClient
 	Acquisitions, FailedAttempts int
 	// Counted says that Lock.Waiters is the number of certain waiters, which is a lower bound.
 	Counted bool
@@ -29,8 +29,8 @@ type Heard struct {
 	Wait time.Duration
 }
 
-// HeardClient is a traced client: a connection as the server sees it. Its texts are raw bytes.
-type HeardClient struct {
+// TracedClient is a connection as the server sees it in a trace. Its texts are raw bytes.
+type TracedClient struct {
 	// Addr is ip:port. Behind a proxy it is the proxy's.
 	Addr string
 	// User, Name and Library are from CLIENT LIST, and may be empty.
@@ -48,7 +48,7 @@ type HeardClient struct {
 }
 
 // Host is the address without its port.
-func (c HeardClient) Host() string {
+func (c TracedClient) Host() string {
 	if host, _, found := strings.CutLast(c.Addr, ":"); found {
 		return strings.Trim(host, "[]")
 	}
@@ -58,7 +58,7 @@ func (c HeardClient) Host() string {
 // compareClients puts the certain clients first, and then goes by host and name. Clients that retry form no queue,
 // and an order by the start of their waits would change whenever one of them begins again. A shorter host comes
 // first, so that 10.0.0.9 precedes 10.0.0.10.
-func compareClients(a, b HeardClient) int {
+func compareClients(a, b TracedClient) int {
 	switch {
 	case a.Certain && !b.Certain:
 		return -1
@@ -73,25 +73,25 @@ func compareClients(a, b HeardClient) int {
 	)
 }
 
-// HeardHolder returns the client that was seen using an owner's token.
-func (l *Lock) HeardHolder(token string) (HeardClient, bool) {
-	if l.Heard != nil && l.State != Expired {
-		for _, c := range l.Heard.Holders {
+// TracedHolder returns the client that was seen using an owner's token.
+func (l *Lock) TracedHolder(token string) (TracedClient, bool) {
+	if l.TraceResult != nil && l.State != Expired {
+		for _, c := range l.TraceResult.Holders {
 			if c.Token == token {
 				return c, true
 			}
 		}
 	}
-	return HeardClient{}, false
+	return TracedClient{}, false
 }
 
-// WaitersHeard reports whether Waiters is a lower bound from samples.
-func (l *Lock) WaitersHeard() bool { return l.Heard != nil && l.Heard.Counted }
+// WaitersAreTraced reports whether Waiters is a lower bound from samples.
+func (l *Lock) WaitersAreTraced() bool { return l.TraceResult != nil && l.TraceResult.Counted }
 
 // TracedWithoutWaiters reports whether a running trace without gaps shows that no client waits for the lock.
 func (l *Lock) TracedWithoutWaiters() bool {
 	hasOtherEvidence := l.Waiters.Known || l.LikelyAwaited()
-	tracedNone := l.Heard != nil && l.Heard.Continuous && len(l.Heard.Waiters) == 0
+	tracedNone := l.TraceResult != nil && l.TraceResult.Continuous && len(l.TraceResult.Waiters) == 0
 	// A client may be blocked on an unreachable node, and send nothing to the traced one.
 	return tracedNone && !hasOtherEvidence && l.State != Unknown
 }
@@ -112,10 +112,10 @@ func (l *Lock) WithTracedRenewal(at time.Time) *Lock {
 	return &out
 }
 
-// WithHeard returns a copy of the lock with the result of samples, which must be of the
+// WithTraceResult returns a copy of the lock with the result of samples, which must be of the
 // present hold. Certain waiters count as the lock's, unless its library records its own.
 // A key that looks like data becomes a possible lock if clients only fail to acquire it.
-func (l *Lock) WithHeard(h Heard) *Lock {
+func (l *Lock) WithTraceResult(h TraceResult) *Lock {
 	out := *l
 	certain := 0
 	for _, w := range h.Waiters {
@@ -144,7 +144,7 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 		out.Flags[slices.Index(l.Flags, Data)] = Perhaps
 	}
 
-	out.Heard = &h
+	out.TraceResult = &h
 	if !h.Counted {
 		return &out
 	}

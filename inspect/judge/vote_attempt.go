@@ -26,7 +26,7 @@ func (l *Lock) isUnproven(o *Owner) bool {
 	if l.isRivalOfLostHolder(o) {
 		return true
 	}
-	if !l.LacksQuorum() || !l.Sure() {
+	if !l.LacksQuorum() || !l.IsCertain() {
 		return false
 	}
 	stored := countFunc(l.Copies, func(c Copy) bool { return c.Stores(o.Token) })
@@ -80,8 +80,8 @@ func (l *Lock) cameTooLate(token string) bool {
 }
 
 func (l *Lock) isRetrying(token string) bool {
-	client, traced := l.HeardHolder(token)
-	return traced && slices.ContainsFunc(l.Heard.Waiters, func(w HeardClient) bool { return w.Addr == client.Addr })
+	client, traced := l.TracedHolder(token)
+	return traced && slices.ContainsFunc(l.TraceResult.Waiters, func(w TracedClient) bool { return w.Addr == client.Addr })
 }
 
 // rewrittenAfterExpiry reports whether a copy got its new TTL only after the old one was seen to run
@@ -131,8 +131,8 @@ func (c *Case) attemptWasWithdrawn() bool {
 	return !slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.has(tr.tracked) })
 }
 
-// NoteQuarantine takes each snapshot, once it has its findings.
-func (t *History) NoteQuarantine(s *Snapshot) {
+// UpdateQuarantine takes each snapshot, once it has its findings.
+func (t *History) UpdateQuarantine(s *Snapshot) {
 	if t.Quorum < 2 {
 		return
 	}

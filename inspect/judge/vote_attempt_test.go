@@ -159,10 +159,10 @@ func TestATokenWrittenInAQuarantineIsAnAttempt(t *testing.T) {
 			s.step(answers...)
 		}
 		s.step(tt.before[len(tt.before)-1][0], nil, nil)
-		s.track.NoteQuarantine(&Snapshot{At: s.now.Add(-time.Second / 2), Target: Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes}})
+		s.track.UpdateQuarantine(&Snapshot{At: s.now.Add(-time.Second / 2), Target: Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes}})
 		s.step(tt.token, nil, nil)
 		s.step(tt.token, free, free)
-		s.track.NoteQuarantine(&Snapshot{
+		s.track.UpdateQuarantine(&Snapshot{
 			At: s.now, Target: Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes},
 			Findings: []NodeFinding{{Finding{ID: evidence.FindingQuarantine}, tt.quarantined}},
 		})
@@ -189,7 +189,7 @@ func TestARecoveredCopyIsNoVoteForAWaiter(t *testing.T) {
 		target := Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes}
 		s.step(tt.before...)
 		s.step(tt.before[0], nil, nil)
-		s.track.NoteQuarantine(&Snapshot{At: s.now.Add(-time.Second / 2), Target: target})
+		s.track.UpdateQuarantine(&Snapshot{At: s.now.Add(-time.Second / 2), Target: target})
 		s.step(own, free, free)
 
 		s.nodes[1].QuarantineEnds = s.now.Add(2 * time.Second)

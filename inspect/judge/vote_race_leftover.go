@@ -60,9 +60,9 @@ func (h *quorumHistory) besideQuorum(t Tally) strayToken {
 	return strayToken{token: t.Token, leftUntil: cmp.Or(h.stray(t.Token).leftUntil, t.Expiry.At)}
 }
 
-// NoteQuorum takes a read between two steps. A hold beside a leftover lacks a vote, so it gets a step only if a
+// RecordQuorum takes a read between two steps. A hold beside a leftover lacks a vote, so it gets a step only if a
 // second read confirms it, and a short one never does.
-func (tr *Track) NoteQuorum(ballots Ballots, quorum int) {
+func (tr *Track) RecordQuorum(ballots Ballots, quorum int) {
 	if tr == nil || quorum < 2 || !ballots.exclusive(quorum) {
 		return
 	}

@@ -92,7 +92,7 @@ func TestAHoldThatOnlyAReadBetweenStepsHasSeenShowsALeftover(t *testing.T) {
 	for n, answer := range []says{old, next, next} {
 		ballots = append(ballots, &Ballot{Node: &s.nodes[n], Answers: true, Sampled: true, Sample: answer(s.now)})
 	}
-	s.lock.NoteQuorum(ballots, 2)
+	s.lock.RecordQuorum(ballots, 2)
 	l, _ := s.step(old, free, free)
 	if l.Status().Problem() {
 		t.Errorf("%v", l.Status())

@@ -57,7 +57,7 @@ func (c *Case) mayBeStray() bool {
 // loneToken returns the only token of a certain lock, if all its copies expire and they leave a quorum free.
 func (c *Case) loneToken() (token string, isAlone bool) {
 	l := c.lock
-	if !c.mayBeStray() || !l.Sure() || c.anyWrongType() {
+	if !c.mayBeStray() || !l.IsCertain() || c.anyWrongType() {
 		return "", false
 	}
 	free := 0

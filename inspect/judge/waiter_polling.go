@@ -29,7 +29,7 @@ const polledAmongMany = 10 * time.Second
 // polled applies without a quorum too: any token that stays on a node can keep clients waiting.
 func (c *Case) polled() bool {
 	l := c.lock
-	if l.Waiters.Value > 0 || !l.Sure() {
+	if l.Waiters.Value > 0 || !l.IsCertain() {
 		return false
 	}
 	if c.stuck.evidence.polled {
@@ -72,12 +72,12 @@ func (l *Lock) isRenewedByWaiters() bool {
 // extendedByWaiters reports whether MONITOR showed other clients resetting the TTL of a lock with waiters,
 // and no activity of its holder for as long as [holds.MinStuck]. Such a lock outlives a dead holder.
 func (l *Lock) extendedByWaiters() bool {
-	if !l.WaitersHeard() || !l.isRenewedByWaiters() || l.HeldSince.IsZero() {
+	if !l.WaitersAreTraced() || !l.isRenewedByWaiters() || l.HeldSince.IsZero() {
 		return false
 	}
 	o, _ := l.Holder()
-	holder, _ := l.HeardHolder(o.Token)
-	return min(l.LastRenewal.Sub(l.HeldSince), l.Heard.At.Sub(holder.At)) >= holds.MinStuck
+	holder, _ := l.TracedHolder(o.Token)
+	return min(l.LastRenewal.Sub(l.HeldSince), l.TraceResult.At.Sub(holder.At)) >= holds.MinStuck
 }
 
 // blocksUnrenewed leaves out a lock that is old enough for the flag Stuck, whose findings say more.

@@ -54,8 +54,8 @@ func TestConfirmedWaitersMakeALock(t *testing.T) {
 			State: Held, Flags: []Flag{Perhaps}, Findings: []Finding{{ID: "perhaps", Severity: Low}},
 			Expiry: evidence.Expiry{Never: true}, HeldSince: now.Add(-time.Minute), Owners: []Owner{{Token: plainToken, Holds: true}},
 		}
-		got := l.WithHeard(Heard{At: now, Waiters: []HeardClient{{Certain: certain, Count: 3}}})
-		if got.Status() != want || got.Has(NoExpiry) != certain || got.hasFinding("perhaps") == certain || got.SureWithoutGlob() {
+		got := l.WithTraceResult(TraceResult{At: now, Waiters: []TracedClient{{Certain: certain, Count: 3}}})
+		if got.Status() != want || got.Has(NoExpiry) != certain || got.hasFinding("perhaps") == certain || got.IsCertainWithoutGlob() {
 			t.Errorf("certain %v: %v, %v, %v", certain, got.Status(), got.Flags, got.Findings)
 		}
 		if !slices.Equal(l.Flags, []Flag{Perhaps}) || !slices.Equal(findingIDs(*l), []string{"perhaps"}) {
@@ -101,14 +101,14 @@ func TestALockThatOnlyItsWaitersExtendIsBlocking(t *testing.T) {
 	for name, c := range map[string]struct {
 		age     time.Duration
 		finding string
-		holder  HeardClient
+		holder  TracedClient
 		want    bool
 	}{
 		"a dead holder": {age: time.Minute, finding: "foreign-renewal", want: true},
 		"one that died in a trace": {
-			age: time.Minute, finding: "foreign-renewal", holder: HeardClient{Token: plainToken, At: now.Add(-time.Minute)}, want: true,
+			age: time.Minute, finding: "foreign-renewal", holder: TracedClient{Token: plainToken, At: now.Add(-time.Minute)}, want: true,
 		},
-		"a holder that renews":   {age: time.Minute, finding: "foreign-renewal", holder: HeardClient{Token: plainToken, At: now}},
+		"a holder that renews":   {age: time.Minute, finding: "foreign-renewal", holder: TracedClient{Token: plainToken, At: now}},
 		"a short hold":           {age: 20 * time.Second, finding: "foreign-renewal"},
 		"waiters that only poll": {age: time.Minute, finding: "busy-polling"},
 	} {
@@ -116,7 +116,7 @@ func TestALockThatOnlyItsWaitersExtendIsBlocking(t *testing.T) {
 			State: Held, Owners: []Owner{{Token: plainToken, Holds: true}}, HeldSince: now.Add(-c.age), LastRenewal: now,
 			Findings: []Finding{{ID: c.finding, Severity: High}},
 		}
-		l = l.WithHeard(Heard{At: now, Holders: []HeardClient{c.holder}, Waiters: []HeardClient{{Certain: true, Count: 1}}})
+		l = l.WithTraceResult(TraceResult{At: now, Holders: []TracedClient{c.holder}, Waiters: []TracedClient{{Certain: true, Count: 1}}})
 		if got := l.Status(); (got == Status{StatusBlocking, true}) != c.want || l.Blocking() {
 			t.Errorf("%s: %v", name, got)
 		}

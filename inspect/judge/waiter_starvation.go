@@ -52,14 +52,14 @@ func (l *Lock) soleWinner(usual holds.Usual, now time.Time) string {
 // A client is a host, since it may use a pool. On the waiter's own host, only its connection identifies it.
 func soleWinnerDuring(wait TracedWait, all []TracedHold) (winner string) {
 	const minWins = 3
-	waitingHost := HeardClient{Addr: wait.Addr}.Host()
+	waitingHost := TracedClient{Addr: wait.Addr}.Host()
 	wins := 0
 	for _, h := range all {
 		endedBefore := !h.End.IsZero() && !h.End.After(wait.First)
 		if h.Addr == "" || endedBefore {
 			continue
 		}
-		client := HeardClient{Addr: h.Addr}.Host()
+		client := TracedClient{Addr: h.Addr}.Host()
 		if client == waitingHost {
 			client = h.Addr
 		}

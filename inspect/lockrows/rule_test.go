@@ -81,7 +81,7 @@ func TestNoUpdateWhereItCouldHideTheRow(t *testing.T) {
 		"locks expires_at:date owner:text":              HeldByRow,
 		"locks name:text locked:bool":                   NoVeto,
 		"locks name:text expires_at:date":               NoVeto,
-		"runs id:int4 worker:text":                      UnsureColumns,
+		"runs id:int4 worker:text":                      UncertainColumns,
 		"jobs- locked_by:text locked_at:timestamp":      NoPrimaryKey,
 		"jobs\x1b id:int4 locked_at:timestamp":          Unprintable,
 		`jobs id\!:int4 locked_at:timestamp`:            Unprintable,

@@ -12,13 +12,13 @@ type Veto uint8
 
 // The vetoes. With the first three, an UPDATE could leave the work stuck and take the row off the list.
 const (
-	NoVeto         Veto = iota
-	HasState            // another column may say that the work is running
-	HeldByRow           // the lock may last as long as the row exists
-	UnsureColumns       // the lock columns are guessed, or other columns may be hidden
-	NoPrimaryKey        // InnoDB would lock every row
-	Unprintable         // a name cannot be written on a terminal, or a value was not read in full
-	ReadOnlyServer      // MySQL lets an administrator write to a replica, which then differs from its primary
+	NoVeto           Veto = iota
+	HasState              // another column may say that the work is running
+	HeldByRow             // the lock may last as long as the row exists
+	UncertainColumns      // the lock columns are guessed, or other columns may be hidden
+	NoPrimaryKey          // InnoDB would lock every row
+	Unprintable           // a name cannot be written on a terminal, or a value was not read in full
+	ReadOnlyServer        // MySQL lets an administrator write to a replica, which then differs from its primary
 )
 
 const (
@@ -47,7 +47,7 @@ func (t lockTable) veto() Veto {
 	case t.held == byValue && slices.ContainsFunc(t.lockColumns(), func(c *column) bool { return !c.canBeCleared() }):
 		return HasState
 	case t.guessed || t.partial:
-		return UnsureColumns
+		return UncertainColumns
 	case len(t.primaryKey()) == 0:
 		return NoPrimaryKey
 	case slices.ContainsFunc(names, isUnprintable):

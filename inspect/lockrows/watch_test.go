@@ -262,7 +262,7 @@ func TestMissingPrivilegesAreReported(t *testing.T) {
 		d.exec("GRANT SELECT (id, locked_by, locked_at, failed_at) ON jobs TO " + u.User.Username())
 		result = d.watch(d.open(monitorURL), Request{})
 		mayHideColumns := d.Syntax == MySQL
-		if d.keys(result) != "jobs:1" || mayHideColumns != (result.Suspects()[0].Veto == UnsureColumns) {
+		if d.keys(result) != "jobs:1" || mayHideColumns != (result.Suspects()[0].Veto == UncertainColumns) {
 			d.Errorf("with column privileges: %+v", result)
 		}
 

@@ -61,7 +61,7 @@ func (v *statedVerdicts) count(t *tally, s *inspect.Snapshot, groupOf func(name 
 			leaders.count(l, s.At) // its limit does not apply
 		}
 		if l.Stated.IsLeader() && v.isUnproven(l) {
-			t.noteUnproven(l, s.Leaders)
+			t.countUnproven(l, s.Leaders)
 		}
 		isMissing := isMissingLeader(l, s.Leaders)
 		isOverdue := isPastLimit(l, s.At) && !isMissing
@@ -132,8 +132,8 @@ func (v *statedVerdicts) isUnproven(l *inspect.Lock) bool {
 	return needsRenewals && !l.Lapsed() && !wasSeenRenewed && !wasSeenAcquired
 }
 
-// noteUnproven goes through all statements, since a leader counts for each one that matches.
-func (t *tally) noteUnproven(l *inspect.Lock, all []inspect.Leadership) {
+// countUnproven goes through all statements, since a leader counts for each one that matches.
+func (t *tally) countUnproven(l *inspect.Lock, all []inspect.Leadership) {
 	for _, leaders := range all {
 		one := t.stated[leaders.Glob]
 		if one != nil && one.Matches(l.ID.Key) {

@@ -185,7 +185,7 @@ func (m *summing) brokenSince(at time.Time) bool {
 
 func (m *summing) add(key string, h *Hold) {
 	l := m.of(key)
-	l.noteNextHold(h)
+	l.linkNextHold(h)
 	l.Count++
 	l.Total += h.For()
 	l.Longer = l.Longer || h.Longer()

@@ -70,7 +70,7 @@ var lockFields = []lockField{
 		read:  func(_ *state, in *scanner, l *inspect.Lock) { l.SetCountsUp(in.bool()) },
 	},
 	{key: "sd", same: sameStated, write: writeStated, read: readStated},
-	field("hd", traceResultFields.optional(), func(l *inspect.Lock) **inspect.Heard { return &l.Heard }),
+	field("hd", traceResultFields.optional(), func(l *inspect.Lock) **inspect.TraceResult { return &l.TraceResult }),
 	{key: "tr", same: sameTraced, write: writeTraced, read: readTraced},
 }
 

@@ -26,10 +26,10 @@ type StuckHold struct {
 	// LastRenewal is zero if none was seen.
 	LastRenewal time.Time
 	// Client is the holder according to a trace, or the zero value.
-	Client inspect.HeardClient
+	Client inspect.TracedClient
 	// Queued has the first waiters that the lock has named, and Traced the first that a trace has confirmed.
 	Queued []dialect.Waiter
-	Traced []inspect.HeardClient
+	Traced []inspect.TracedClient
 	// MostWaiters is their largest known number at a time, and Refused counts their traced attempts.
 	MostWaiters, Refused int
 	// LikelyAwaited says that polling suggested waiters.
@@ -98,8 +98,8 @@ func (l *lockSum) stuckHoldOf(h *Hold) *stuckHold {
 	return s
 }
 
-// noteNextHold is called with each hold before it is added to the lock's list.
-func (l *lockSum) noteNextHold(next *Hold) {
+// linkNextHold is called with each hold before it is added to the lock's list.
+func (l *lockSum) linkNextHold(next *Hold) {
 	for _, s := range l.stuck {
 		if s.Next == nil && s.hold != next {
 			s.Next = next
@@ -122,15 +122,15 @@ func (s *stuckHold) observe(l *inspect.Lock, status inspect.Status) {
 			s.Queued = append(s.Queued, w)
 		}
 	}
-	if l.Heard == nil {
+	if l.TraceResult == nil {
 		return
 	}
-	client, isNamed := l.HeardHolder(s.hold.Token)
+	client, isNamed := l.TracedHolder(s.hold.Token)
 	if isNamed && client.Certain {
 		s.Client = client
 	}
-	for _, w := range l.Heard.Waiters {
-		isKnown := slices.ContainsFunc(s.Traced, func(o inspect.HeardClient) bool { return o.Addr == w.Addr })
+	for _, w := range l.TraceResult.Waiters {
+		isKnown := slices.ContainsFunc(s.Traced, func(o inspect.TracedClient) bool { return o.Addr == w.Addr })
 		if w.Certain && !isKnown && len(s.Traced) < maxTracedClients {
 			s.Traced = append(s.Traced, w)
 		}

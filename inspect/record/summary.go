@@ -46,7 +46,7 @@ type Summary struct {
 	WaitCount int
 	// Heard are the clients that MONITOR samples showed, those of the locks with most waiters
 	// first. HeardCut says that some are left out.
-	Heard    []HeardUse
+	Heard    []TracedUse
 	HeardCut bool
 	// Breaks are the times that nobody recorded, oldest first.
 	Breaks []Break
@@ -174,7 +174,7 @@ type summing struct {
 	// carried are the holds from before a seam, until it is known whether they go on.
 	carried  map[string]*Hold
 	queues   map[string]*queue
-	uses     map[string][]HeardUse
+	uses     map[string][]TracedUse
 	releases map[string][]*Release // by key
 	open     map[string]*Hold
 	down     map[string]*Outage
@@ -202,7 +202,7 @@ func (m *summing) mute(l *inspect.Lock) *inspect.Lock {
 func newSumming() *summing {
 	return &summing{
 		out: &Summary{}, locks: make(map[string]*lockSum), open: make(map[string]*Hold), down: make(map[string]*Outage),
-		moments: make(map[string]*moment), restarted: make(map[string]bool), uses: make(map[string][]HeardUse),
+		moments: make(map[string]*moment), restarted: make(map[string]bool), uses: make(map[string][]TracedUse),
 		carried: make(map[string]*Hold), queues: make(map[string]*queue), releases: make(map[string][]*Release),
 	}
 }
@@ -428,7 +428,7 @@ func (m *summing) end() {
 	}
 	m.endStuck()
 	m.endWaits()
-	m.endHeard()
+	m.endTracedClients()
 	m.endReleases()
 	if m.short != nil {
 		m.short.To = s.To

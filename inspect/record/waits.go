@@ -48,14 +48,14 @@ type queue struct {
 	blockers []*Hold // before holder
 }
 
-func awaitedOrTraced(l *inspect.Lock) bool { return l.Waiters.Value > 0 || l.Heard != nil }
+func awaitedOrTraced(l *inspect.Lock) bool { return l.Waiters.Value > 0 || l.TraceResult != nil }
 
 func (m *summing) waits(f *Frame) {
 	f.where(awaitedOrTraced, func(l *inspect.Lock) {
-		if l.Heard != nil {
+		if l.TraceResult != nil {
 			m.addTracedClients(l)
 		}
-		if l.Waiters.Value == 0 || l.WaitersHeard() { // a sample does not show when a wait begins or ends
+		if l.Waiters.Value == 0 || l.WaitersAreTraced() { // a sample does not show when a wait begins or ends
 			return
 		}
 		m.followQueue(l, f.At)

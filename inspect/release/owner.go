@@ -21,7 +21,7 @@ func OwnedBy(l *inspect.Lock, owner inspect.Owner, names ...string) bool {
 // unmasked is the owner of a confirmed lock as its stored value names it. It is for comparison only.
 func unmasked(l *inspect.Lock, owner inspect.Owner) inspect.Owner {
 	stored := l.StoredToken(owner.Token)
-	if stored == owner.Token || !l.Sure() {
+	if stored == owner.Token || !l.IsCertain() {
 		return owner
 	}
 	return withValue(owner, l.ID.Key, stored)

@@ -27,13 +27,13 @@ const (
 	holdBegan
 )
 
-// noteChange takes a change that a read or a guard has shown at a time.
-func (a *ownerActivity) noteChange(c keyChange, at time.Time) {
-	_, isNoted := a.unexplained[c]
+// recordChange takes a change that a read or a guard has shown at a time.
+func (a *ownerActivity) recordChange(c keyChange, at time.Time) {
+	_, isRecorded := a.unexplained[c]
 	switch {
 	case a.trace == nil:
 		a.isRunning = true
-	case isNoted, a.trace.wasByOperator(c):
+	case isRecorded, a.trace.wasByOperator(c):
 	case a.unexplained == nil:
 		a.unexplained = map[keyChange]time.Time{c: at}
 	default:

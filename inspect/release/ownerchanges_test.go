@@ -33,7 +33,7 @@ func TestOnlyATracedOperatorExplainsAChangeToTheOwnersLocks(t *testing.T) {
 	ends := func(w *Watch) { w.Read([]*inspect.Lock{stored{key: "a"}.read(seen)}, seen) }
 	appears := func(key string) func(*Watch) {
 		return func(w *Watch) {
-			w.NoteAcquisitions([]*inspect.Lock{with(stored{key, otherUnique, inAnHour, 0}.read(seen), ofWeb3)}, seen)
+			w.DetectAcquisitions([]*inspect.Lock{with(stored{key, otherUnique, inAnHour, 0}.read(seen), ofWeb3)}, seen)
 		}
 	}
 	written := func(change inspect.Change) func(*Watch) {

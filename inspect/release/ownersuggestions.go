@@ -18,8 +18,8 @@ type ownedLock struct {
 	hasChanged bool
 }
 
-// noteRead takes a later read of any lock.
-func (a *ownerActivity) noteRead(l *inspect.Lock) {
+// recordRead takes a later read of any lock.
+func (a *ownerActivity) recordRead(l *inspect.Lock) {
 	owned := a.locks[l.ID.Key]
 	if owned == nil || l.State == inspect.Unknown {
 		return

@@ -18,7 +18,7 @@ func TestTheOldestUnchangedHoldsAreSuggested(t *testing.T) {
 		}
 	}
 	read := func(s stored) func(*Watch) {
-		return func(w *Watch) { w.NoteAcquisitions([]*inspect.Lock{s.read(start)}, start) }
+		return func(w *Watch) { w.DetectAcquisitions([]*inspect.Lock{s.read(start)}, start) }
 	}
 	guarded := func(w *Watch) {
 		w.Written(new(inspect.Guard), map[string]inspect.Change{"a": inspect.ChangeWritten}, start)
@@ -74,7 +74,7 @@ func TestOnlyAChangeOfItsOwnEndsTheSuggestionOfAHold(t *testing.T) {
 		"extended by a new reader":    {with(extended.read(start), sharedWithWeb4), true},
 	} {
 		w := watchOfWeb3(held.read(start))
-		w.NoteAcquisitions([]*inspect.Lock{c.then}, start)
+		w.DetectAcquisitions([]*inspect.Lock{c.then}, start)
 		got := len(w.Suggested([]*inspect.Lock{held.read(start)})) == 1
 		if got != c.want {
 			t.Errorf("%s: suggested is %t", name, got)

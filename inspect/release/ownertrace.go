@@ -188,8 +188,8 @@ func shownValue(key, value string) string {
 	return value
 }
 
-// NoteTrace takes the evidence that the trace has found so far, and reports whether it has had any sample.
-func (w *Watch) NoteTrace() (hasSamples bool) {
+// CollectTrace takes the evidence that the trace has found so far, and reports whether it has had any sample.
+func (w *Watch) CollectTrace() (hasSamples bool) {
 	t := w.owner.trace
 	if t == nil {
 		return false
@@ -202,7 +202,7 @@ func (w *Watch) NoteTrace() (hasSamples bool) {
 	return t.hasSamples
 }
 
-// OwnerCommand returns the first command that [Watch.NoteTrace] has taken as evidence, or nil.
+// OwnerCommand returns the first command that [Watch.CollectTrace] has taken as evidence, or nil.
 func (w *Watch) OwnerCommand() *OwnerCommand { return w.owner.command }
 
 func (t *OwnerTrace) useOf(key string) keyUse {

@@ -23,7 +23,7 @@ func watchWith(commands ...string) *Watch {
 		sample += sampleOf(command)
 	}
 	traced.Add(sample)
-	w.NoteTrace()
+	w.CollectTrace()
 	return w
 }
 
@@ -51,7 +51,7 @@ func TestOnlyTheNameInACommandOnALockShowsARunningOwner(t *testing.T) {
 		`[0 10.0.0.1:1] "memory" "usage" "lock:web-3:job"`:       false,
 	} {
 		w := watchWith(command)
-		if !w.NoteTrace() || w.OwnerIsRunning() != want || w.Spares("job", unique) != want {
+		if !w.CollectTrace() || w.OwnerIsRunning() != want || w.Spares("job", unique) != want {
 			t.Errorf("%s: running is %v", command, w.OwnerIsRunning())
 		}
 	}
@@ -105,7 +105,7 @@ func TestATraceFindsTheOwnerByAnyNameThatIdentifiesIt(t *testing.T) {
 	} {
 		w := watchOfWeb3(stored{key: "job", token: unique}.read(start))
 		w.Trace(c.owner).Add(sampleOf(`[0 10.0.0.1:1] "SETNX" "job" ` + strconv.Quote(c.value)))
-		w.NoteTrace()
+		w.CollectTrace()
 		if w.OwnerIsRunning() != c.want {
 			t.Errorf("%s: running is %t", name, !c.want)
 		}
@@ -129,7 +129,7 @@ func TestARepeatedHeartbeatShowsNoRunningOwner(t *testing.T) {
 func TestAnEmptyTraceDoesNotOverruleARead(t *testing.T) {
 	w := watchWith()
 	w.Read([]*inspect.Lock{stored{key: "job"}.read(start)}, start)
-	w.NoteTrace()
+	w.CollectTrace()
 	if !w.OwnerIsRunning() {
 		t.Error("the owner's release no longer counts")
 	}

@@ -43,7 +43,7 @@ func TestWhatShowsThatAnOwnerIsRunning(t *testing.T) {
 			w.AddOwned(with(s.read(start), ofWeb3), unique, nil, start)
 		}
 		w.Read([]*inspect.Lock{job.read(end), c.then}, end)
-		w.NoteAcquisitions([]*inspect.Lock{c.then}, end)
+		w.DetectAcquisitions([]*inspect.Lock{c.then}, end)
 		young, _ := w.EvidenceOf("job", unique)
 		old, _ := w.EvidenceOf("old", unique)
 		if young.LeftOut != c.want || old.LeftOut != c.want {

@@ -225,7 +225,7 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 	again := make(map[*watched]inspect.Change)
 	isExplained := false
 	for key, change := range changes {
-		w.owner.noteWrite(key, change, now)
+		w.owner.recordWrite(key, change, now)
 		h := w.holds[key]
 		if h == nil || h.guard != g {
 			continue

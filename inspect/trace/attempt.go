@@ -11,7 +11,7 @@ import (
 // attempt replays a SET NX.
 func (l *lock) attempt(o *op) {
 	l.retries.add(o)
-	l.noteSwap(o)
+	l.detectSwap(o)
 	if l.firstExpiry == 0 {
 		l.firstExpiry = o.until
 	}
@@ -131,7 +131,7 @@ func (l *lock) promote(w *wait, success knowledge, member bool) *hold {
 	}
 	if attempts >= minRetries && !l.awaited {
 		l.awaited = true
-		l.noteSign(holds.Awaited)
+		l.keepSign(holds.Awaited)
 	}
 
 	l.countAcquisition(h.client, 1)

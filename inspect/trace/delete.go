@@ -140,11 +140,11 @@ func (l *lock) delete(o *op) {
 		} else {
 			l.deleteCurrent(current, o)
 		}
-		l.noteRemoval(current, first, o)
+		l.recordRemoval(current, first, o)
 	}
 
 	l.deleteUnknown(current, o)
-	l.noteDeleted()
+	l.markDeleted()
 }
 
 // giveUpFormer takes a DEL as the release of its sender's hold that had ended. It takes and returns the
@@ -294,8 +294,8 @@ func (l *lock) deleteUnknown(current *hold, o *op) {
 	l.assumeEnded(o.at, deletion)
 }
 
-// noteDeleted makes the key known to be free.
-func (l *lock) noteDeleted() {
+// markDeleted makes the key known to be free.
+func (l *lock) markDeleted() {
 	l.content = proven
 	l.retries.n = 0
 	l.renewers = renewers{}
@@ -338,15 +338,15 @@ func (l *lock) countUnpaired(current *hold, o *op, isFirst bool) {
 	afterGap := p.began != p.first && o.at-p.began < 3*l.ttl
 	switch {
 	case current != nil:
-		l.noteSign(holds.UnpairedDelete)
+		l.keepSign(holds.UnpairedDelete)
 	case afterGap:
 		return
 	default:
-		l.noteSign(holds.FreeDelete)
+		l.keepSign(holds.FreeDelete)
 	}
 	l.unpairedDeletes++
 	if isFirst {
-		l.noteSign(holds.FirstDelete)
+		l.keepSign(holds.FirstDelete)
 		l.firstDeletes++
 	}
 }

@@ -105,8 +105,8 @@ func (l *lock) detachHold(stored token) *hold {
 	return h
 }
 
-// noteDeleteElsewhere takes a DEL that may have removed the hold from the other nodes. The next read decides.
-func (l *lock) noteDeleteElsewhere(o *op) {
+// recordDeleteElsewhere takes a DEL that may have removed the hold from the other nodes. The next read decides.
+func (l *lock) recordDeleteElsewhere(o *op) {
 	h := l.elsewhere
 	mayCleanUp := slices.ContainsFunc(l.waits, func(w *wait) bool {
 		return w.client.host == o.client.host && o.at-w.last < retryGap

@@ -65,14 +65,14 @@ func (f Finding) ExplainedBy(e holds.FailoverEffect) Finding {
 	return f
 }
 
-// noteFailedRelease passes on a script that wrote nothing, if it may be the release of a lost hold.
-func (l *lock) noteFailedRelease(o *op) {
+// logFailedRelease passes on a script that wrote nothing, if it may be the release of a lost hold.
+func (l *lock) logFailedRelease(o *op) {
 	if l.Holds == nil || !o.script.onlyReleases() || o.matched {
 		return
 	}
 	for _, t := range o.tokens {
 		if t.class >= word {
-			l.Holds.NoteFailedRelease(l.key, t.String(), l.local(o.at))
+			l.Holds.RecordFailedRelease(l.key, t.String(), l.local(o.at))
 		}
 	}
 }

@@ -19,8 +19,8 @@ func (h *hold) firstRemoved() *hold {
 	return h
 }
 
-// noteRemoval takes a hold that a DEL has just ended. first is the hold whose removal has led to that DEL, if any.
-func (l *lock) noteRemoval(h, first *hold, o *op) {
+// recordRemoval takes a hold that a DEL has just ended. first is the hold whose removal has led to that DEL, if any.
+func (l *lock) recordRemoval(h, first *hold, o *op) {
 	firstToBeBlamed := h.blamed != 0 && first != nil && first.blamed == 0
 	ownIncident := h.refused != 0 || firstToBeBlamed
 	if h.client != o.client && !ownIncident {

@@ -25,7 +25,7 @@ func TestTheFailedReleaseOfALostHoldIsNoOverrun(t *testing.T) {
 			r.Observe([]Reading{read(3000, "", 0)})
 		}
 		if c.polled {
-			r.NoteEarlyEnd(TokenHash(tokenA))
+			r.RecordEarlyEnd(TokenHash(tokenA))
 		}
 		// More holds follow than the history keeps, and the client comes back on another port.
 		sample(t, r, 5, every(20, 4100, 4900, holdsB, releasesB))

@@ -80,7 +80,7 @@ type hold struct {
 	// ifRefused is the hold that was read, if only the expiry from a separate EXPIRE shows that this one's attempt
 	// has succeeded. See [lock.doubtAcquisition].
 	ifRefused *hold
-	// deletion is that of [lock.noteDeleteElsewhere], until the next read.
+	// deletion is that of [lock.recordDeleteElsewhere], until the next read.
 	deletion *ending
 
 	// The reasons why it may not be as it was replayed. They are independent of each other.

@@ -64,7 +64,7 @@ func (r *IncidentReader) Collect(replay *Replay) {
 	for l := range replay.table.withFindings {
 		for _, h := range slices.Concat(l.history, l.holds) {
 			if id, b := h.incident(); id != "" {
-				r.note(l, h, id, b)
+				r.update(l, h, id, b)
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func (h *hold) incident() (id string, b basis) {
 	return IDOverrun, h.reported
 }
 
-func (r *IncidentReader) note(l *lock, h *hold, id string, b basis) {
+func (r *IncidentReader) update(l *lock, h *hold, id string, b basis) {
 	i := l.findingOf(id, b)
 	in := r.open[incidentID{h, id}]
 	if i < 0 || in == nil && len(r.order) >= maxUnread {

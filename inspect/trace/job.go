@@ -29,7 +29,7 @@ func (l *lock) finishJob(o *op) {
 		l.failures = max(0, l.failures-1)
 	}
 	l.drop((*hold).stored)
-	l.noteDeleted()
+	l.markDeleted()
 }
 
 // unfinishedJob returns the latest job that has lost its lock and may still be queued or running.

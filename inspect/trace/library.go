@@ -20,8 +20,8 @@ func (b *library) recognise(d dialect.Decoded) {
 	b.decoded = d
 }
 
-// noteScript takes a script that ran on the key. One that only certain libraries send confirms a guess from the value.
-func (b *library) noteScript(s *script) {
+// narrowByScript takes a script that ran on the key. One that only certain libraries send confirms a guess from the value.
+func (b *library) narrowByScript(s *script) {
 	if s == nil || len(s.senders) == 0 {
 		return
 	}

@@ -23,8 +23,8 @@ func (l *lock) checkLongJob(now instant) {
 		l.deferredMiss = nil
 	}
 	if l.releasedLate {
-		l.noteCheck()
-		l.noteSign(holds.Upkeep)
+		l.markChecked()
+		l.keepSign(holds.Upkeep)
 		l.dirty = true
 	}
 }

@@ -54,7 +54,7 @@ func (l *lock) force(o *op) {
 	if !o.member {
 		l.drop((*hold).stored)
 		l.vacant = 0
-		l.noteDeleted()
+		l.markDeleted()
 	}
 	l.changed = o.at
 }

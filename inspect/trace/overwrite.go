@@ -21,14 +21,14 @@ func (l *lock) change(o *op) {
 		h.since = 0
 		return
 	}
-	l.noteOverwrite(o)
+	l.markOverwritten(o)
 	l.forget()
 	// A GETSET stores its value even if it fails as an attempt, so its sender need not be the holder.
 	l.insert(&hold{token: o.tokens[0], start: o.at, startSeen: true, until: never, storedBy: o.client}, false)
 }
 
-// noteOverwrite marks the stored hold, which a command is about to replace with another token.
-func (l *lock) noteOverwrite(o *op) {
+// markOverwritten marks the stored hold, which a command is about to replace with another token.
+func (l *lock) markOverwritten(o *op) {
 	h := l.current()
 	if h == nil || h.releasedAt != 0 || l.mayBeHeartbeat(h, o) {
 		return

@@ -42,7 +42,7 @@ func (t *table) observe(in Reading) {
 
 	l.advance(to)
 	if !in.Free {
-		l.noteExpiry(r.earliest)
+		l.recordExpiry(r.earliest)
 	}
 
 	var kept []*hold

@@ -89,8 +89,8 @@ func (o *op) askedTTL() askedTTL {
 	return o.asked
 }
 
-// noteSecondTTL takes a command that sets the TTL of a hold again.
-func (h *hold) noteSecondTTL(o *op) {
+// compareSecondTTL takes a command that sets the TTL of a hold again.
+func (h *hold) compareSecondTTL(o *op) {
 	if h.acquiredBy == nil || o.at-h.start > prompt {
 		return
 	}

@@ -24,7 +24,7 @@ type retryCount struct {
 
 func (c *retryCount) isRetried() bool { return c.attempts >= retriedAfter && !c.changed }
 
-func (all retryCounts) note(id lockID, kind opKind) {
+func (all retryCounts) count(id lockID, kind opKind) {
 	count := all[id]
 	isAttempt := kind == opTry || kind == opRefused
 	switch {

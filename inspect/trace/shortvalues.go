@@ -17,8 +17,8 @@ type shortValues struct {
 
 func (v shortValues) areTokens() bool { return v.differ && !v.repeat }
 
-// noteShortValue takes an attempt.
-func (l *lock) noteShortValue(o *op) {
+// recordShortValue takes an attempt.
+func (l *lock) recordShortValue(o *op) {
 	t := o.tokens[0]
 	v := &l.shortValues
 	if t.class != short || v.repeat {

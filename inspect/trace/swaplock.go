@@ -5,8 +5,8 @@ package trace
 
 var tokenOne, tokenZero = tokenOf("1"), tokenOf("0")
 
-// noteSwap takes an attempt, before the replay decides its result.
-func (l *lock) noteSwap(o *op) {
+// detectSwap takes an attempt, before the replay decides its result.
+func (l *lock) detectSwap(o *op) {
 	swapsOne := o.swaps && o.tokens[0] == tokenOne
 	h := l.current()
 	switch {

@@ -22,7 +22,7 @@ type pace struct {
 // checkWait takes an attempt that was not known to succeed.
 func (l *lock) checkWait(w *wait, o *op) {
 	l.checkPace(w, o)
-	l.noteRetry(w)
+	l.learnFromRetry(w)
 	_, attempts := w.extent()
 	if attempts < 2 && !o.member {
 		return

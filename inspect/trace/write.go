@@ -37,7 +37,7 @@ func (l *lock) store(o *op) {
 	case isStored && (o.kind != opTake || !h.unverified):
 	case o.kind == opTake, l.findsFree(h, o), byAcquiringScript:
 		if o.script != nil {
-			o.script.noteAcquisition(o.kind)
+			o.script.recordAcquisition(o.kind)
 		}
 		l.promote(l.addAttempt(o), proven, o.member).acquiredBy = o.script
 		l.decideWaits()
@@ -45,7 +45,7 @@ func (l *lock) store(o *op) {
 	case h == nil && otherToken:
 		isPlainSet := o.kind == opStore && o.script == nil
 		if isPlainSet {
-			l.noteOverwrite(o)
+			l.markOverwritten(o)
 		}
 		h = &hold{token: o.tokens[0], start: o.at, script: o.script}
 		l.insert(h, o.member)
@@ -155,7 +155,7 @@ func (l *lock) renew(h *hold, o *op) {
 		comparedToken := o.isCheckedRenewal() && h.token.class == random && l.unique(h.token)
 		refusesOthers := o.script != nil && o.script == l.refusedBy && l.retries.contended
 		if comparedToken || refusesOthers {
-			l.noteCheck()
+			l.markChecked()
 		}
 		h.passedOn = h.passedOn || h.client.onOtherHost(o.client)
 		h.client = o.client
@@ -169,14 +169,14 @@ func (l *lock) setExpiry(h *hold, o *op) {
 		return
 	}
 	// Symfony acquires for 300 s and then shortens that, which is no renewal.
-	h.noteSecondTTL(o)
+	h.compareSecondTTL(o)
 	l.checkCut(h, o)
 	h.releasedAt = 0
 	if o.until > h.until+prompt {
 		if !h.extended && (h.until != 0 || o.isCheckedRenewal()) {
 			h.extended = true
 			if h.token.class >= word {
-				l.noteSign(holds.Upkeep)
+				l.keepSign(holds.Upkeep)
 			}
 		}
 		l.renewed = true
@@ -200,8 +200,8 @@ func (l *lock) shorten(h *hold, o *op) {
 	h.since = o.at
 }
 
-// noteCheck takes a release or renewal that compared a unique token.
-func (l *lock) noteCheck() {
+// markChecked takes a release or renewal that compared a unique token.
+func (l *lock) markChecked() {
 	l.checked = true
 	l.group.checked = true
 }
@@ -218,7 +218,7 @@ func (l *lock) release(h *hold, o *op) {
 	}
 	comparesSeenHold := o.kind != opDelete && h.startSeen
 	if comparesSeenHold && l.unique(h.token) && l.carries(o, h.token, h.client) {
-		l.noteCheck()
+		l.markChecked()
 		l.group.checkedReleases++
 	}
 	l.checkMargin(h, o)
@@ -249,7 +249,7 @@ func (l *lock) finish(h *hold, o *op) {
 	l.released = h
 	l.ownReleases++
 	l.followGroup(h)
-	l.noteSibling(h)
+	l.logSibling(h)
 	if !slices.Contains(l.history, h) {
 		l.record(h)
 	}

@@ -37,11 +37,11 @@ func FromCapture(in io.Reader, name string, r Request) (Report, trace.Stats, err
 		At:        stats.Last,
 		Truncated: stats.Truncated,
 		Servers: []Server{{
-			Name:     name,
-			Samples:  1,
-			Heard:    stats.Covered,
-			Commands: stats.Commands,
-			Bytes:    1<<62 - counted.N,
+			Name:      name,
+			Samples:   1,
+			TracedFor: stats.Covered,
+			Commands:  stats.Commands,
+			Bytes:     1<<62 - counted.N,
 		}},
 	}
 	report.Findings, report.MoreFindings = replay.Findings()
@@ -77,7 +77,7 @@ func capturedLock(replay *trace.Replay, replayed trace.Lock, name string, stats 
 	l.State = &inspect.Lock{ID: inspect.ID{Key: l.Key}, State: inspect.Unknown}
 	l.At = stats.Last
 	l.Node = name
-	l.Heard = stats.Covered
+	l.TracedFor = stats.Covered
 	l.Holds = replay.History(l.DB, l.Key)
 	l.Group = replay.Holds(l.DB).Group(l.Key)
 	if replayed.Held {
@@ -108,7 +108,7 @@ func (c *collectingReader) incidentLog() *incidentLog {
 	c.incidents.Collect(c.replay)
 	all := new(incidentLog)
 	for _, in := range c.incidents.Read() {
-		all.note("capture", in)
+		all.update("capture", in)
 	}
 	return all
 }

@@ -52,7 +52,7 @@ func parseListing(text string, now time.Time) *listing {
 			p.host = Client{Addr: addr}.Host()
 		}
 		idle, _ := strconv.ParseUint(fields["idle"], 10, 32) // a server that omits it shows no host as idle
-		noteLatest(l.active, p, now.Add(-time.Duration(idle)*time.Second))
+		keepLatest(l.active, p, now.Add(-time.Duration(idle)*time.Second))
 		age, _ := strconv.ParseUint(fields["age"], 10, 32)
 		if isIP && age >= lastingAge {
 			l.lasting[addr] = p
@@ -61,7 +61,7 @@ func parseListing(text string, now time.Time) *listing {
 	return l
 }
 
-func noteLatest[K comparable](times map[K]time.Time, key K, at time.Time) {
+func keepLatest[K comparable](times map[K]time.Time, key K, at time.Time) {
 	if at.After(times[key]) {
 		times[key] = at
 	}

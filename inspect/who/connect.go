@@ -64,7 +64,7 @@ func (s *server) open(ctx context.Context, r Request, d time.Duration) (*sample,
 
 func (s *server) streamSettings(r Request) *streamSettings {
 	// One sample is often enough for a request that is not persistent.
-	needsMore := r.Persistent || s.Heard > s.sampledBefore
+	needsMore := r.Persistent || s.TracedFor > s.sampledBefore
 	return &streamSettings{
 		continues: needsMore && s.ReadErr == nil && !s.isLeaving,
 		reserve:   s.reserve,

@@ -17,7 +17,7 @@ import (
 // evaluate reads the present state of the sampled servers' locks, and updates their results.
 func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, serverOf func(string) *server) error {
 	if s.Polled.log != nil {
-		s.Polled.log.NoteSample()
+		s.Polled.log.MarkSampled()
 	}
 	// To keep this short, finished locks are left to the poller, which adds them again as keys.
 	keys := slices.DeleteFunc(s.selectKeys(r, sampled, serverOf), func(key string) bool {
@@ -30,7 +30,7 @@ func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, se
 			return false
 		}
 		now := f.server.replayed[key]
-		f.last.Heard = f.heard()
+		f.last.TracedFor = f.tracedFor()
 		isInactive := now.Acquisitions < 2 || f.server.sampled.Sub(now.Last) > activeTime
 		return !now.Unreleased && now.Last.Equal(f.replayed.Last) && isInactive
 	})
@@ -46,7 +46,7 @@ func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, se
 			return err
 		}
 		maps.Copy(states, locksByKey(snapshot))
-		s.noteNodes(snapshot)
+		s.updateNodes(snapshot)
 	}
 
 	now := store.Now()
@@ -106,7 +106,7 @@ func (s *Session) update(
 		f = &followed{server: srv, countsFrom: srv.sampledBefore}
 	}
 	s.locks[key] = f
-	storedLock := classified && state.State != inspect.Expired && state.Sure()
+	storedLock := classified && state.State != inspect.Expired && state.IsCertain()
 	f.requested = f.requested || s.requested(key) || storedLock
 
 	stored := storedTokens(state)

@@ -200,10 +200,10 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	switch {
 	case force, whyUnsupported(info) != nil:
 	case blocked:
-		s.noteStall()
+		s.recordStall()
 		return s.stop(stallReason)
 	case dropped:
-		s.noteStall()
+		s.recordStall()
 		return s.stop("it dropped a sample after over 1 MB of input")
 	case showsNoPressure && !loadIsKnown:
 		if err := sleep(ctx, cpuInterval); err != nil {

@@ -64,8 +64,8 @@ type entry struct {
 	observations map[string]trace.Incident // by source
 }
 
-// note takes a source's latest description of an incident, with times by this process's clock.
-func (g *incidentLog) note(source string, in trace.Incident) {
+// update takes a source's latest description of an incident, with times by this process's clock.
+func (g *incidentLog) update(source string, in trace.Incident) {
 	id := observationID{source, in.Serial}
 	e := g.byObservation[id]
 	if e == nil && in.Refuted {
@@ -153,21 +153,21 @@ func (e *entry) publish() {
 	}
 }
 
-// noteFindings makes an incident of each finding that has none, and withdraws it when the finding is gone.
+// syncFindings makes an incident of each finding that has none, and withdraws it when the finding is gone.
 // all says that no finding was left out.
-func (g *incidentLog) noteFindings(findings []trace.Finding, all bool) {
+func (g *incidentLog) syncFindings(findings []trace.Finding, all bool) {
 	current := make(map[kind]bool, len(findings))
 	for _, f := range findings {
 		k := kindOf(f)
 		current[k] = true
 		switch entries, known := g.byKind[k]; {
 		case !known:
-			g.note(byFinding, trace.Incident{Finding: f, Serial: g.numbers + 1, Hold: trace.Hold{End: f.Last}})
+			g.update(byFinding, trace.Incident{Finding: f, Serial: g.numbers + 1, Hold: trace.Hold{End: f.Last}})
 		case len(entries) == 1 && entries[0].onlyFinding():
 			in := entries[0].observations[byFinding]
 			in.Finding = f
 			in.Refuted = false
-			g.note(byFinding, in)
+			g.update(byFinding, in)
 		}
 	}
 	if !all {
@@ -178,7 +178,7 @@ func (g *incidentLog) noteFindings(findings []trace.Finding, all bool) {
 		if !e.Withdrawn && e.onlyFinding() && !current[e.kind] {
 			in := e.observations[byFinding]
 			in.Refuted = true
-			g.note(byFinding, in)
+			g.update(byFinding, in)
 		}
 	}
 }
@@ -220,7 +220,7 @@ func (g *incidentLog) trim() {
 
 // addTo sets the incidents of a report whose findings are final. A finding then counts those of all sources.
 func (g *incidentLog) addTo(r *Report) {
-	g.noteFindings(r.Findings, !r.MoreFindings)
+	g.syncFindings(r.Findings, !r.MoreFindings)
 	r.Incidents = make([]*Incident, len(g.entries))
 	r.DroppedIncidents = g.dropped
 	for i, e := range g.entries {

@@ -43,11 +43,11 @@ func TestAllSourcesOfOneHoldMakeOneIncident(t *testing.T) {
 	observe(p, 5.3, polledLock("k", tokenB, 5.3, 10), handover(inspect.CauseAfterExpiry))
 	wantListed(`["1 overrun 5.2 suspected "]`)
 	for _, voter := range []string{"n1", "n2", "n1"} {
-		p.noteTraced(voter, []trace.Incident{tracedOverrun(1, "k", 0, 5)})
+		p.updateTraced(voter, []trace.Incident{tracedOverrun(1, "k", 0, 5)})
 	}
 	wantListed(`["1 overrun 5 confirmed 10.0.0.1:1"]`)
 	// The next hold stores the same value.
-	p.noteTraced("n2", []trace.Incident{tracedOverrun(2, "k", 5.1, 5.9)})
+	p.updateTraced("n2", []trace.Incident{tracedOverrun(2, "k", 5.1, 5.9)})
 	wantListed(`["1 overrun 5 confirmed 10.0.0.1:1" "2 overrun 5.9 confirmed 10.0.0.1:1"]`)
 	if f := p.Join(Report{}, nil).Findings; len(f) != 1 || f[0].Count != 2 {
 		t.Errorf("%+v", f)
@@ -74,12 +74,12 @@ func TestRefutedIncidentsAreWithdrawn(t *testing.T) {
 
 func TestAFrequentBugDoesNotPushOutARareOne(t *testing.T) {
 	p := newPolled()
-	p.noteTraced("n1", []trace.Incident{tracedOverrun(0, "lock:rare", 0, 5)})
+	p.updateTraced("n1", []trace.Incident{tracedOverrun(0, "lock:rare", 0, 5)})
 	sameGroup := tracedOverrun(1, "lock:order:1", 1, 6)
 	sameGroup.ID = "foreign-release"
-	p.noteTraced("n1", []trace.Incident{sameGroup})
+	p.updateTraced("n1", []trace.Incident{sameGroup})
 	for i := 2; i < 2*maxListed; i++ {
-		p.noteTraced("n1", []trace.Incident{tracedOverrun(i, fmt.Sprint("lock:order:", i), 10, 15)})
+		p.updateTraced("n1", []trace.Incident{tracedOverrun(i, fmt.Sprint("lock:order:", i), 10, 15)})
 	}
 	r := p.Join(Report{}, nil)
 	if n := len(r.Incidents); n > maxListed || n+r.DroppedIncidents != 2*maxListed || r.Incidents[0].Key != "lock:rare" {

@@ -92,7 +92,7 @@ func (p *Polled) addFindings(r *Report, l *Lock) {
 
 		l.raiseMax(in.hold)
 		r.Findings = joinFinding(r.Findings, in.finding(id, p.lockID(l.Key)))
-		p.incidentLog.note(byPolling, in.observation(id, p.lockID(l.Key)))
+		p.incidentLog.update(byPolling, in.observation(id, p.lockID(l.Key)))
 	}
 	if stuck := p.stuck[l.Key]; stuck != nil {
 		r.Findings = append(r.Findings, stuck.finding())
@@ -112,7 +112,7 @@ func (p *Polled) review() {
 			}
 			refuted := in.observation(id, p.lockID(key))
 			refuted.Refuted = true
-			p.incidentLog.note(byPolling, refuted)
+			p.incidentLog.update(byPolling, refuted)
 			if in.earlier != nil {
 				incidents[id] = in.earlier
 			} else {

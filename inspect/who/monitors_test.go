@@ -36,11 +36,11 @@ func startOtherTrace(t *testing.T, l *lab.Lab, voter int) (stop func()) {
 	other := openSession(t, node.Options{}, l.URLs()[voter])
 	ctx, cancel := context.WithCancel(t.Context())
 	sampled := make(chan struct{})
-	noteSample := sync.OnceFunc(func() { close(sampled) })
-	other.OnSample = func(string) { noteSample() }
+	signalSample := sync.OnceFunc(func() { close(sampled) })
+	other.OnSample = func(string) { signalSample() }
 	var running sync.WaitGroup
 	running.Go(func() {
-		defer noteSample()
+		defer signalSample()
 		_, _ = other.Follow(ctx, Request{Any: true, Persistent: true, Force: true}, nil)
 	})
 	t.Cleanup(running.Wait)
@@ -67,7 +67,7 @@ func TestTheTraceJoinsAnotherMonitorUntilThatEnds(t *testing.T) {
 			wantRefusal(t, r.Reach.Nodes[2].Err, Risky, "MONITOR on n2")
 
 			stop()
-			r = awaitReport(t, s, request, func(r Report) bool { return r.Reach.Nodes[2].Heard > 0 })
+			r = awaitReport(t, s, request, func(r Report) bool { return r.Reach.Nodes[2].TracedFor > 0 })
 			if slices.Contains(r.Skipped, "n3") {
 				t.Errorf("it still reports %v as skipped", r.Skipped)
 			}

@@ -20,9 +20,9 @@ func FollowOutput(ctx context.Context, nodes []*node.Node, reader Reader, onSamp
 	var total time.Duration
 	var shards []time.Duration
 	for _, srv := range report.CurrentServers() {
-		total += srv.Heard // independent nodes are traced in turn
+		total += srv.TracedFor // independent nodes are traced in turn
 		if srv.Shard {
-			shards = append(shards, srv.Heard)
+			shards = append(shards, srv.TracedFor)
 		}
 	}
 	if len(shards) > 0 {

@@ -146,14 +146,14 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 
 	events, _ := s.NewEvents(last.EventCount())
 	for _, e := range events {
-		p.noteGap(&e, &last)
+		p.recordGap(&e, &last)
 		status, alarm := e.Status()
 		aboutEarlierHold := status.Name == inspect.StatusTwoHolders || status.Name == inspect.StatusLost
 		if alarm && aboutEarlierHold && !e.Perhaps {
-			p.note(&e, status)
+			p.recordAlarm(&e, status)
 		}
 	}
-	p.noteStuck(s)
+	p.updateStuck(s)
 	p.targetLongHolds(s)
 }
 
@@ -212,9 +212,9 @@ func deniesKeys(s *inspect.Snapshot) bool {
 	})
 }
 
-// noteGap records a hold whose expiry fell into a time in which its key was not read, once the next holder appears.
+// recordGap records a hold whose expiry fell into a time in which its key was not read, once the next holder appears.
 // last is the snapshot before the event's.
-func (p *Polled) noteGap(e *inspect.Event, last *inspect.Snapshot) {
+func (p *Polled) recordGap(e *inspect.Event, last *inspect.Snapshot) {
 	wasDenied := func() bool {
 		return deniesKeys(last) && slices.ContainsFunc(last.Locks, func(l *inspect.Lock) bool {
 			return l.ID.Key == e.Key && IsDenied(l)
@@ -316,8 +316,8 @@ func locksByKey(s inspect.Snapshot) map[string]*inspect.Lock {
 	return byKey
 }
 
-// note takes an alarm about an earlier hold of the event's key.
-func (p *Polled) note(e *inspect.Event, status inspect.Status) {
+// recordAlarm takes an alarm about an earlier hold of the event's key.
+func (p *Polled) recordAlarm(e *inspect.Event, status inspect.Status) {
 	reason := e.Why()
 	id := trace.IDLost
 	endings := []trace.Ending{trace.Lost, trace.Unknown}
@@ -368,7 +368,7 @@ func (p *Polled) note(e *inspect.Event, status inspect.Status) {
 	case e.Kind == inspect.AlarmRaised && i+1 < len(history):
 		in.next = history[i+1]
 	}
-	p.incidentLog.note(byPolling, in.observation(id, p.lockID(e.Key)))
+	p.incidentLog.update(byPolling, in.observation(id, p.lockID(e.Key)))
 }
 
 // settingsOf returns the library's names for its settings. They are zero unless the library is at least likely.
@@ -395,11 +395,11 @@ func (p *Polled) dropOldestKey() {
 	p.dropped = true
 }
 
-// noteTraced takes the incidents that a server's trace has found or changed.
-func (p *Polled) noteTraced(addr string, incidents []trace.Incident) {
+// updateTraced takes the incidents that a server's trace has found or changed.
+func (p *Polled) updateTraced(addr string, incidents []trace.Incident) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, in := range incidents {
-		p.incidentLog.note(addr, in)
+		p.incidentLog.update(addr, in)
 	}
 }

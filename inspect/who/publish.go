@@ -94,7 +94,7 @@ func (f *followed) publish(state *inspect.Lock, now time.Time) {
 	l.State = state
 	l.At = now
 	l.Node = srv.Name
-	l.Heard = f.heard()
+	l.TracedFor = f.tracedFor()
 	for _, c := range f.elsewhere {
 		l.addCounts(c)
 	}
@@ -124,10 +124,10 @@ func (f *followed) publish(state *inspect.Lock, now time.Time) {
 
 	for _, h := range l.Holders {
 		if h.Connection == Closed {
-			srv.replay.NoteClosed(srv.db, l.Key, h.Addr)
+			srv.replay.MarkClosed(srv.db, l.Key, h.Addr)
 		}
 		isConnected := func(other Holder) bool { return other.TokenHash == h.TokenHash && other.Connection == Open }
-		srv.replay.Holds(srv.db).NoteHolderConnection(l.Key, h.TokenHash, slices.ContainsFunc(l.Holders, isConnected), now)
+		srv.replay.Holds(srv.db).RecordHolderConnection(l.Key, h.TokenHash, slices.ContainsFunc(l.Holders, isConnected), now)
 	}
 	l.Blocked = srv.blockedOn(state)
 	mayBeBypassed := isHeldElsewhere(state, srv.voter) && len(l.Holders) == 0 // its clients may not reach this node
@@ -276,7 +276,7 @@ func (s *Session) report() Report {
 		for _, f := range findings {
 			r.Findings = joinFinding(r.Findings, s.adopt(srv, f)) // each voter sees the same incident
 		}
-		s.Polled.noteTraced(addr, s.newIncidents(srv))
+		s.Polled.updateTraced(addr, s.newIncidents(srv))
 	}
 	sortFindings(r.Findings)
 

@@ -20,9 +20,9 @@ type Reach struct {
 
 // SampledNode says for how long a node was sampled, and why the last attempt has failed if it did.
 type SampledNode struct {
-	Name  string
-	Heard time.Duration
-	Err   error
+	Name      string
+	TracedFor time.Duration
+	Err       error
 	// Unchecked says that it had no turn, although its list of clients is missing or leaves a question open.
 	Unchecked bool
 }
@@ -43,7 +43,7 @@ type Skip struct {
 func (c *comparison) reach() Reach {
 	r := Reach{Skips: c.skips(), OnQuorum: make(map[string]bool), Unseen: make(map[string][]string)}
 	for _, n := range c.nodes {
-		r.Nodes = append(r.Nodes, SampledNode{Name: n.name, Heard: n.heard, Unchecked: n.heard == 0 && n.active == nil})
+		r.Nodes = append(r.Nodes, SampledNode{Name: n.name, TracedFor: n.tracedFor, Unchecked: n.tracedFor == 0 && n.active == nil})
 	}
 	seen := make(map[string]nodeSet)
 	for _, route := range c.routes {
@@ -160,7 +160,7 @@ func (s *Session) addReach(r *Report) {
 	s.tokens.mu.Lock()
 	defer s.tokens.mu.Unlock()
 	c := s.tokens.compare(s.downNodes())
-	s.tour.noteEvidence(c)
+	s.tour.updateEvidence(c)
 	for i := range r.Locks {
 		s.locks[r.Locks[i].Key].discountAttempts(&r.Locks[i], c)
 	}
@@ -174,7 +174,7 @@ func (s *Session) addReach(r *Report) {
 	}
 	for i := range r.Reach.Nodes {
 		n := &r.Reach.Nodes[i]
-		n.Unchecked = n.Unchecked || n.Heard == 0 && (s.tour.unproven|s.tour.usedByOthers).has(i)
+		n.Unchecked = n.Unchecked || n.TracedFor == 0 && (s.tour.unproven|s.tour.usedByOthers).has(i)
 	}
 	for _, srv := range s.servers {
 		if !srv.unneeded {

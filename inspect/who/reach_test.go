@@ -163,7 +163,7 @@ func TestEachExactQuorumMayBeWhereAClientStops(t *testing.T) {
 
 func TestAPolledTokenProvesItsNodes(t *testing.T) {
 	log := playScene("111", clientAt(1, "g--"))
-	log.noteStored(keyToken{"lock:a", 100}, 1, only(2), atSecond(1))
+	log.markStored(keyToken{"lock:a", 100}, 1, only(2), atSecond(1))
 	c := log.compare(0)
 	if skipsOf(log) != "[h1] [n1 n2] [n3] []" || !c.reach().OnQuorum["lock:a"] || c.unproven(nil) != 0 {
 		t.Errorf("%+v", c.reach())
@@ -174,7 +174,7 @@ func TestALongHoldWithoutANodeRulesOutAnotherAddress(t *testing.T) {
 	for lasted, want := range map[int]string{0: "", 1: "[h1] [n1] [n2 n3] []"} {
 		log := playScene("111", clientAt(1, "g--"), clientAt(2, "-cc"))
 		for _, at := range []int{1, 1 + lasted} {
-			log.noteStored(keyToken{"lock:a", 100}, 0, only(1)|only(2), atSecond(at))
+			log.markStored(keyToken{"lock:a", 100}, 0, only(1)|only(2), atSecond(at))
 		}
 		if got := skipsOf(log); got != want {
 			t.Errorf("%d s: %q, want %q", lasted, got, want)
@@ -185,7 +185,7 @@ func TestALongHoldWithoutANodeRulesOutAnotherAddress(t *testing.T) {
 func TestAClientMayStopAtALaterRefusal(t *testing.T) {
 	log := playScene("111", clientAt(1, "griii"))
 	for _, at := range []int{0, 3} {
-		log.noteStored(keyToken{"lock:a", 7}, 1, 0, atSecond(at))
+		log.markStored(keyToken{"lock:a", 7}, 1, 0, atSecond(at))
 	}
 	if got := skipsOf(log); got != "" {
 		t.Error(got)

@@ -198,7 +198,7 @@ func (r *Results) AddNewHolds(s inspect.Snapshot, recent *Recent) {
 	changed := make(map[string]*inspect.Lock)
 	for _, l := range s.Locks {
 		isNew := l.Hot() || s.At.Sub(l.HeldSince) < recentTime
-		canBeNamed := isNew && l.Sure() && hasAcquirer(l)
+		canBeNamed := isNew && l.IsCertain() && hasAcquirer(l)
 		if !canBeNamed || len(changed) == maxLocks || r.locks == nil {
 			continue
 		}

@@ -21,7 +21,7 @@ func (r *Results) KeepReleased(s inspect.Snapshot) inspect.Snapshot {
 		}
 		listed[x] = true
 		x.released = nil
-		if l.Sure() && l.Status().Name == inspect.StatusReleased {
+		if l.IsCertain() && l.Status().Name == inspect.StatusReleased {
 			x.released = l
 		}
 	}

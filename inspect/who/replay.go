@@ -110,7 +110,7 @@ func (s *server) replaySample(m *sample, isFirst bool) (start time.Time) {
 	s.gapRead = m.closed
 
 	s.Samples++
-	s.Heard += min(m.length(), m.planned+timerSlack)
+	s.TracedFor += min(m.length(), m.planned+timerSlack)
 	s.Commands += stats.Commands
 	s.Bytes += m.bytes
 	wasShortened := m.planned < sampleTime && m.rate()*sampleTime.Seconds() > float64(m.allowed)
@@ -132,12 +132,12 @@ func (s *server) checkEnding(ctx context.Context, r Request, m *sample) error {
 	case m.oversized() && !r.Force:
 		return s.stop("one command produced over 1 MB of MONITOR output during a sample")
 	case m.hasStalled() && !r.Force:
-		s.replay.NoteInterruption(s.db)
+		s.replay.RecordInterruption(s.db)
 		return s.pauseAfterStall(m)
 	case m.cut:
 		s.Throttled = true
 	case m.err != nil && ctx.Err() == nil:
-		s.replay.NoteInterruption(s.db)
+		s.replay.RecordInterruption(s.db)
 		s.broken = true
 		return errors.New("the sample was interrupted: " + node.Explain(m.err))
 	}

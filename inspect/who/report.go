@@ -132,9 +132,9 @@ type Lock struct {
 	// State is the lock as it was read after the last sample.
 	State *inspect.Lock
 	At    time.Time // when that was
-	// Node names the server that was sampled, and Heard is the sampled time that the counts cover.
-	Node  string
-	Heard time.Duration
+	// Node names the server that was sampled, and TracedFor is the sampled time that the counts cover.
+	Node      string
+	TracedFor time.Duration
 
 	// Holders has the holders of State that could be named. Only a shared lock has several.
 	Holders []Holder
@@ -190,18 +190,18 @@ func (l Lock) Waiting() (certain, all int) {
 
 // Rate is the acquisitions per second of sampled time.
 func (l Lock) Rate() float64 {
-	if l.Heard <= 0 {
+	if l.TracedFor <= 0 {
 		return 0
 	}
-	return float64(l.Acquisitions) / l.Heard.Seconds()
+	return float64(l.Acquisitions) / l.TracedFor.Seconds()
 }
 
 // AverageWaiters is the mean number of waiters during the sampled time.
 func (l Lock) AverageWaiters() float64 {
-	if l.Heard <= 0 {
+	if l.TracedFor <= 0 {
 		return 0
 	}
-	return l.Waited.Seconds() / l.Heard.Seconds()
+	return l.Waited.Seconds() / l.TracedFor.Seconds()
 }
 
 // Server is what sampling one server has yielded so far.
@@ -215,7 +215,7 @@ type Server struct {
 
 	Name, Addr string
 	Samples    int
-	Heard      time.Duration // the sampled time
+	TracedFor  time.Duration // the sampled time
 	Commands   int
 	Bytes      int64
 	// Throttled says that the sampled traffic exceeded the byte budget, which shortened or delayed a sample.
@@ -283,7 +283,7 @@ func (r Report) unusedLock() Lock {
 		if srv.continuous && !l.continuous {
 			l.Node = srv.Name
 			l.server = srv.Addr
-			l.Heard = srv.Heard
+			l.TracedFor = srv.TracedFor
 			l.continuous = true
 		}
 	}

@@ -85,7 +85,7 @@ func (r *Results) AddTo(s inspect.Snapshot) inspect.Snapshot {
 	for i, l := range s.Locks {
 		if x := r.locks[l.ID.Key]; x != nil {
 			if h, ok := x.traceResult(l, s.At); ok {
-				s.Locks[i] = x.withRenewal(l, h).WithHeard(h)
+				s.Locks[i] = x.withRenewal(l, h).WithTraceResult(h)
 			}
 			s.Locks[i] = s.Locks[i].WithTriedTokens(x.triedTokens)
 			if x.checksToken {
@@ -104,11 +104,11 @@ func (l Lock) withSamples() *inspect.Lock {
 	if !applies {
 		return l.State
 	}
-	return x.withRenewal(l.State, h).WithHeard(h)
+	return x.withRenewal(l.State, h).WithTraceResult(h)
 }
 
 // withRenewal adds the renewal by which the trace has named the lock's present holder, if there is one.
-func (x *result) withRenewal(l *inspect.Lock, h inspect.Heard) *inspect.Lock {
+func (x *result) withRenewal(l *inspect.Lock, h inspect.TraceResult) *inspect.Lock {
 	// Some libraries set the TTL again as they acquire. Polling sees the real renewals after a traced acquisition.
 	if len(h.Holders) != 1 || x.Acquisitions > 0 {
 		return l
@@ -160,8 +160,8 @@ func inDeadlock(l *inspect.Lock) bool {
 }
 
 // traceResult returns the part of the sampled result that still applies to the lock.
-func (x *result) traceResult(l *inspect.Lock, now time.Time) (h inspect.Heard, ok bool) {
-	h = inspect.Heard{At: x.At, For: x.Heard, Acquisitions: x.Acquisitions, FailedAttempts: x.FailedAttempts}
+func (x *result) traceResult(l *inspect.Lock, now time.Time) (h inspect.TraceResult, ok bool) {
+	h = inspect.TraceResult{At: x.At, For: x.TracedFor, Acquisitions: x.Acquisitions, FailedAttempts: x.FailedAttempts}
 	const longestRound = 5 * time.Second // between two reports, on a slow link
 	// Clients that went to sleep before the trace send nothing while they wait.
 	h.Continuous = x.continuous && now.Sub(x.At) < longestRound && len(x.Blocked) == 0
@@ -222,7 +222,7 @@ func (x *result) traceResult(l *inspect.Lock, now time.Time) (h inspect.Heard, o
 }
 
 // retryingWaiters lists the certain waiters first. sameQueue says that the sampled queue still lasts.
-func (x *result) retryingWaiters(sameQueue bool) (waiters []inspect.HeardClient) {
+func (x *result) retryingWaiters(sameQueue bool) (waiters []inspect.TracedClient) {
 	for _, certainty := range []Certainty{Certain, Likely} {
 		for _, w := range x.Waiters {
 			if w.Certainty == certainty && w.retrying && x.At.Sub(w.Last) <= waiterTime {
@@ -237,8 +237,8 @@ func (x *result) retryingWaiters(sameQueue bool) (waiters []inspect.HeardClient)
 	return waiters
 }
 
-func (c Client) traceResult(certainty Certainty, at time.Time) inspect.HeardClient {
-	return inspect.HeardClient{
+func (c Client) traceResult(certainty Certainty, at time.Time) inspect.TracedClient {
+	return inspect.TracedClient{
 		Addr:    c.Addr,
 		User:    c.User,
 		Name:    c.Name,

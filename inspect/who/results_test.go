@@ -24,11 +24,11 @@ func heldLock(token string, ttl, at time.Duration) *inspect.Lock {
 }
 
 func traceSummary(l *inspect.Lock) string {
-	if l.Heard == nil {
+	if l.TraceResult == nil {
 		return "nothing"
 	}
 	var parts []string
-	for _, c := range slices.Concat(l.Heard.Holders, l.Heard.Waiters) {
+	for _, c := range slices.Concat(l.TraceResult.Holders, l.TraceResult.Waiters) {
 		role := map[bool]string{true: "holds", false: "waits"}[c.Token != ""]
 		parts = append(parts, fmt.Sprint(c.Host()[7:], " ", role, map[bool]string{false: "?"}[c.Certain]))
 	}
@@ -81,7 +81,7 @@ func TestResultsLastAsLongAsTheirHold(t *testing.T) {
 		r.Set(Report{Locks: []Lock{l}})
 		for i, step := range c.steps {
 			before := inspect.Snapshot{At: epoch.Add(step.at), Locks: []*inspect.Lock{heldLock(step.token, step.ttl, step.at)}}
-			if got := traceSummary(r.AddTo(before).Locks[0]); got != step.want || before.Locks[0].Heard != nil {
+			if got := traceSummary(r.AddTo(before).Locks[0]); got != step.want || before.Locks[0].TraceResult != nil {
 				t.Errorf("%s, step %d: %q, want %q", c.name, i, got, step.want)
 			}
 		}
@@ -196,7 +196,7 @@ func TestAHolderStaysNamedWhenItsLockIsTracedOnAnotherNode(t *testing.T) {
 		now := time.Now()
 		state := &inspect.Lock{ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Owners: []inspect.Owner{{Token: stored, Holds: true}}}
 		results.Set(Report{At: now, Locks: []Lock{{Key: "lock:a", State: state, At: now, Holders: holders, server: server, unique: len(holders) > 0}}})
-		c, _ := results.AddTo(inspect.Snapshot{At: now, Locks: []*inspect.Lock{state}}).Locks[0].HeardHolder(stored)
+		c, _ := results.AddTo(inspect.Snapshot{At: now, Locks: []*inspect.Lock{state}}).Locks[0].TracedHolder(stored)
 		return c.Addr
 	}
 	confirmed := Holder{Client: Client{Addr: addr}, Certainty: Certain, Evidence: Acquired, At: time.Now(), TokenHash: trace.TokenHash(token)}
@@ -252,8 +252,8 @@ func TestTheWaitersOfAConvoyAreCountedBetweenTwoHolds(t *testing.T) {
 			var r Results
 			r.Set(Report{Locks: []Lock{traced}})
 			got := r.AddTo(inspect.Snapshot{At: epoch.Add(2 * time.Second), Locks: []*inspect.Lock{l}}).Locks[0]
-			if got.WaitersHeard() != isConvoy || got.Status() != l.Status() {
-				t.Errorf("%v, convoy %t: %s with %q, counted %t", l.State, isConvoy, got.Status(), traceSummary(got), got.WaitersHeard())
+			if got.WaitersAreTraced() != isConvoy || got.Status() != l.Status() {
+				t.Errorf("%v, convoy %t: %s with %q, counted %t", l.State, isConvoy, got.Status(), traceSummary(got), got.WaitersAreTraced())
 			}
 		}
 	}

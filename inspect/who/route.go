@@ -112,7 +112,7 @@ func (c *comparison) findSilent(g *groupUse) {
 		g.isFrequent = g.isFrequent || telling <= turnTime
 		inUse := period{attempts[0].at, attempts[len(attempts)-1].at}
 		for i, n := range c.nodes {
-			if len(attempts) >= fewestAttempts && !g.proven.has(i) && n.heardDuring(inUse) >= telling {
+			if len(attempts) >= fewestAttempts && !g.proven.has(i) && n.tracedDuring(inUse) >= telling {
 				g.silent |= only(i)
 			}
 		}
@@ -123,14 +123,14 @@ func (c *comparison) findSilent(g *groupUse) {
 // CLIENT LIST shows that a client has paused.
 func (n *nodeTokens) longestPause(attempts []*attempt) (longest time.Duration) {
 	for i, a := range attempts[1:] {
-		pause := a.heard - attempts[i].heard
+		pause := a.tracedFor - attempts[i].tracedFor
 		wasAway := a.at.Sub(attempts[i].at)-pause >= glanceTime
 		if wasAway { // it has the end of one pause and the start of another
 			pause = max(pause/2, attempts[i].idle)
 		}
 		longest = max(longest, pause)
 	}
-	return max(longest, attempts[0].heard-n.forgotten, n.heard-attempts[len(attempts)-1].heard)
+	return max(longest, attempts[0].tracedFor-n.forgotten, n.tracedFor-attempts[len(attempts)-1].tracedFor)
 }
 
 func (c *comparison) findMissed(r *route, silent nodeSet) {
@@ -232,13 +232,13 @@ func (c *comparison) unproven(keys []string) (nodes nodeSet) {
 // worthSampling returns no node if those that had no full turn cannot complete a party's quorum.
 func (c *comparison) worthSampling(r *route) nodeSet {
 	open := c.all &^ (r.proven | r.missed)
-	unheard := open
+	untraced := open
 	for i, n := range c.nodes {
-		if n.heard-n.forgotten >= glanceTime { // the running sample completes the turn
-			unheard &^= only(i)
+		if n.tracedFor-n.forgotten >= glanceTime { // the running sample completes the turn
+			untraced &^= only(i)
 		}
 	}
-	if (r.proven | unheard).size() < c.quorum {
+	if (r.proven | untraced).size() < c.quorum {
 		return 0
 	}
 	return open

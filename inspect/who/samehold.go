@@ -48,7 +48,7 @@ func (l *Lock) keepHolder(old *Lock) {
 
 // counts is what the samples of one server have counted of a lock.
 type counts struct {
-	heard, waited                time.Duration
+	tracedFor, waited            time.Duration
 	acquisitions, failedAttempts int
 	acquirers                    map[string]int // by host
 }
@@ -60,7 +60,7 @@ func (f *followed) moveTo(srv *server) *followed {
 		moved.elsewhere = make(map[*server]counts)
 	}
 	moved.elsewhere[f.server] = counts{
-		heard:          f.server.Heard - f.countsFrom,
+		tracedFor:      f.server.TracedFor - f.countsFrom,
 		waited:         f.replayed.Waited,
 		acquisitions:   f.replayed.Acquisitions,
 		failedAttempts: f.replayed.FailedAttempts,
@@ -70,11 +70,11 @@ func (f *followed) moveTo(srv *server) *followed {
 	return moved
 }
 
-// heard is the sampled time that the lock's counts cover.
-func (f *followed) heard() time.Duration {
-	sum := f.server.Heard - f.countsFrom
+// tracedFor is the sampled time that the lock's counts cover.
+func (f *followed) tracedFor() time.Duration {
+	sum := f.server.TracedFor - f.countsFrom
 	for _, c := range f.elsewhere {
-		sum += c.heard
+		sum += c.tracedFor
 	}
 	return sum
 }

@@ -67,7 +67,7 @@ func TestAKeptHolderIsNotSaidToBeRunning(t *testing.T) {
 		r.Set(Report{Locks: []Lock{{Key: "k", State: state, At: epoch}}})
 
 		s := r.AddTo(inspect.Snapshot{At: epoch, Locks: []*inspect.Lock{state}})
-		_, isNamed := s.Locks[0].HeardHolder(tokenA)
+		_, isNamed := s.Locks[0].TracedHolder(tokenA)
 		holder := s.Assess(s.Locks[0]).Holder
 		if !isNamed || holder.Alive() || holder.Disconnected != (connection == Closed) {
 			t.Errorf("after a connection that was %s: named %t, %+v", connection, isNamed, holder)
@@ -76,16 +76,16 @@ func TestAKeptHolderIsNotSaidToBeRunning(t *testing.T) {
 }
 
 func TestCountsContinueOnTheNextNode(t *testing.T) {
-	n1 := &server{Server: Server{Heard: 10 * time.Second}}
-	n2 := &server{Server: Server{Heard: 2 * time.Second}}
-	check := func(f *followed, failed int, heard time.Duration) {
+	n1 := &server{Server: Server{TracedFor: 10 * time.Second}}
+	n2 := &server{Server: Server{TracedFor: 2 * time.Second}}
+	check := func(f *followed, failed int, tracedFor time.Duration) {
 		t.Helper()
 		l := Lock{FailedAttempts: f.replayed.FailedAttempts}
 		for _, c := range f.elsewhere {
 			l.addCounts(c)
 		}
-		if l.FailedAttempts != failed || f.heard() != heard {
-			t.Errorf("%d attempts in %v, want %d in %v", l.FailedAttempts, f.heard(), failed, heard)
+		if l.FailedAttempts != failed || f.tracedFor() != tracedFor {
+			t.Errorf("%d attempts in %v, want %d in %v", l.FailedAttempts, f.tracedFor(), failed, tracedFor)
 		}
 	}
 	f := &followed{server: n1, replayed: trace.Lock{FailedAttempts: 50}}

@@ -50,14 +50,14 @@ func (m *sample) read() {
 		m.outputMu.Lock()
 		m.output.WriteString(line)
 		m.outputMu.Unlock()
-		m.noteTime(line)
+		m.readTime(line)
 		more = m.err == nil && line[0] == '+'
 	}
 	m.closed = time.Now()
 }
 
-// noteTime reads the time with which a line of MONITOR begins.
-func (m *sample) noteTime(line string) {
+// readTime reads the time with which a line of MONITOR begins.
+func (m *sample) readTime(line string) {
 	stamp, _, isWhole := strings.Cut(line, " ")
 	whole, fraction, _ := strings.Cut(stamp, ".")
 	seconds, secondsErr := strconv.ParseUint(strings.TrimPrefix(whole, "+"), 10, 32)

@@ -40,7 +40,7 @@ func (p *Polled) targetLongHolds(s inspect.Snapshot) {
 func outlastsItsGroup(l *inspect.Lock, groups inspect.Groups, now time.Time) bool {
 	left, expires := l.Expiry.Remaining(now)
 	isTimedHold := l.State == inspect.Held && expires && !l.HeldSince.IsZero()
-	if !isTimedHold || l.Renewals > 0 || !l.Sure() {
+	if !isTimedHold || l.Renewals > 0 || !l.IsCertain() {
 		return false
 	}
 	g := groups.Of(l.ID.Key)
@@ -89,7 +89,7 @@ func (s *server) confirmExpiries(p *Polled) {
 		if h := a.ended; h.Ending == trace.Expired {
 			s.replay.ConfirmExpiry(s.node.DB(), a.key, h.TokenHash, h.End.Add(s.offset))
 		} else if h.Ending == trace.Lost {
-			s.replay.NoteEarlyEnd(h.TokenHash)
+			s.replay.RecordEarlyEnd(h.TokenHash)
 		}
 	}
 }

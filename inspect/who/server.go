@@ -93,7 +93,7 @@ type server struct {
 	reserve float64 // see [Polled.keep]
 	// unneeded says that other servers have all the requested keys.
 	unneeded bool
-	// sampledBefore is the part of Heard that was sampled for earlier requests.
+	// sampledBefore is the part of TracedFor that was sampled for earlier requests.
 	sampledBefore time.Duration
 
 	connection
@@ -240,9 +240,9 @@ func (s *server) listClients(ctx context.Context) {
 		return
 	}
 	asked := store.Now()
-	noteMonitors := s.monitors.expect(s.voter, true)
+	recordMonitors := s.monitors.expect(s.voter, true)
 	text, err := s.node.Client().ClientList(ctx).Result()
-	noteMonitors(text, err)
+	recordMonitors(text, err)
 	s.ClientsErr = err
 	if err == nil {
 		s.clients, s.blocked = parseClients(text, asked)

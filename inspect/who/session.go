@@ -185,7 +185,7 @@ func (s *Session) ResetCounts() {
 		srv.replay.ResetCounts()
 	}
 	for _, f := range s.locks {
-		f.countsFrom = f.server.Heard
+		f.countsFrom = f.server.TracedFor
 		f.elsewhere = nil
 		f.tallies = nil
 	}
@@ -208,7 +208,7 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 		s.truncated = true
 	}
 	for _, srv := range s.servers {
-		srv.sampledBefore = srv.Heard
+		srv.sampledBefore = srv.TracedFor
 	}
 	s.chooseVoter(ctx, s.Polled.addKeys(r))
 	s.beginTour(ctx, r)

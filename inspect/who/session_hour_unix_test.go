@@ -170,7 +170,7 @@ func (r *simulatedRun) minute(t testing.TB) (last Report) {
 		if _, _, err := srv.replay.ReadSample(strings.NewReader(output)); err != nil {
 			t.Fatal(err)
 		}
-		srv.began, srv.sampled, srv.Samples, srv.Heard = began, began.Add(time.Second), srv.Samples+1, srv.Heard+time.Second
+		srv.began, srv.sampled, srv.Samples, srv.TracedFor = began, began.Add(time.Second), srv.Samples+1, srv.TracedFor+time.Second
 		srv.stats = srv.replay.EndSample(srv.began, srv.sampled, slices.Collect(maps.Values(srv.readings)))
 		srv.index()
 		if err := s.evaluate(t.Context(), request, []*server{srv}, func(string) *server { return srv }); err != nil {

@@ -29,8 +29,8 @@ func endingOf(m *sample) Stall {
 	}
 }
 
-// noteStall is for a stall that only the next INFO has shown. The server may have been blocked until that.
-func (s *server) noteStall() { s.Stall = Stall{s.lastEnding.From, store.Now()} }
+// recordStall is for a stall that only the next INFO has shown. The server may have been blocked until that.
+func (s *server) recordStall() { s.Stall = Stall{s.lastEnding.From, store.Now()} }
 
 // checkForHarm asks the nodes of a Redlock whose sample has failed whether it was the cause, once they reply again.
 // The check before their next sample would, but the trace has moved on.

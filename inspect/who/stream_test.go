@@ -153,7 +153,7 @@ func TestServersWithoutResetGetAConnectionForEachSample(t *testing.T) {
 		if srv.conn != nil || srv.Err != nil {
 			t.Errorf("still connected: %t, %v", srv.conn != nil, srv.Err)
 		}
-		return srv.Heard >= 2*sampleTime && len(s.locks[testKey].last.Holders) == 1
+		return srv.TracedFor >= 2*sampleTime && len(s.locks[testKey].last.Holders) == 1
 	})
 	awaitNoMonitor(t, labtest.Client(t, l.Nodes()[0]))
 }
@@ -184,7 +184,7 @@ func TestAnIdleConnectionIsReusedOrReplaced(t *testing.T) {
 	srv.node = s.nodes[0]
 	defer srv.disconnect()
 	sampleOnce := func() *node.Sampler {
-		srv.sampledBefore = srv.Heard
+		srv.sampledBefore = srv.TracedFor
 		_, err := srv.takeSample(t.Context(), request, shortestSample)
 		mustSucceed(t, err)
 		return srv.conn
@@ -246,7 +246,7 @@ func TestTracedTimeIsByTheServersClock(t *testing.T) {
 	endStreamWith(srv, "+1700000000.900000"+ping+"+1700000001.200000"+ping+"+17000", io.EOF)
 	srv.next.closed = srv.next.opened.Add(time.Minute)
 	_, _ = srv.takeSample(t.Context(), Request{}, time.Second)
-	if srv.Heard != 300*time.Millisecond {
-		t.Errorf("traced for %v", srv.Heard)
+	if srv.TracedFor != 300*time.Millisecond {
+		t.Errorf("traced for %v", srv.TracedFor)
 	}
 }

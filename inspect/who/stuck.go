@@ -93,9 +93,9 @@ func (k *stuckLock) awaitsEvidence(l *inspect.Lock, now time.Time) bool {
 	return now.Sub(k.unreadAt) < recovery && !l.Renewing()
 }
 
-// noteStuck updates the stuck locks. One whose alarm has ended while its hold lasts was not stuck after
+// updateStuck updates the stuck locks. One whose alarm has ended while its hold lasts was not stuck after
 // all, or is now part of another's problem.
-func (p *Polled) noteStuck(s inspect.Snapshot) {
+func (p *Polled) updateStuck(s inspect.Snapshot) {
 	unlisted := maps.Clone(p.stuck)
 	for _, l := range s.Locks {
 		f, stuck := stuckFinding(l, s.At)
@@ -119,7 +119,7 @@ func (p *Polled) noteStuck(s inspect.Snapshot) {
 				now.serial = p.serials
 			}
 			p.stuck[l.ID.Key] = now
-			p.incidentLog.note(byStatus, now.observation(false))
+			p.incidentLog.update(byStatus, now.observation(false))
 		case known.ended:
 		case l.State == inspect.Unknown:
 			known.unreadAt = s.At
@@ -128,7 +128,7 @@ func (p *Polled) noteStuck(s inspect.Snapshot) {
 				continue
 			}
 			delete(p.stuck, l.ID.Key)
-			p.incidentLog.note(byStatus, known.observation(true))
+			p.incidentLog.update(byStatus, known.observation(true))
 		default:
 			p.endStuck(known)
 		}
@@ -141,7 +141,7 @@ func (p *Polled) noteStuck(s inspect.Snapshot) {
 func (p *Polled) endStuck(k *stuckLock) {
 	if !k.ended {
 		k.ended = true
-		p.incidentLog.note(byStatus, k.observation(false))
+		p.incidentLog.update(byStatus, k.observation(false))
 	}
 }
 

@@ -47,8 +47,8 @@ type nodeTokens struct {
 	reader   *trace.TokenReader
 	attempts []*attempt // the oldest first
 	samples  []period   // likewise
-	// heard is the sampled time, of which the log has dropped the first part.
-	heard, forgotten time.Duration
+	// tracedFor is the sampled time, of which the log has dropped the first part.
+	tracedFor, forgotten time.Duration
 	// active has the time of each peer's last command. It is nil until the node's clients were listed.
 	active  map[peer]time.Time
 	lasting map[string]peer // of the last listing
@@ -66,8 +66,8 @@ type attempt struct {
 	voter int
 	addr  string
 	at    time.Time
-	// heard is the node's sampled time until then.
-	heard time.Duration
+	// tracedFor is the node's sampled time until then.
+	tracedFor time.Duration
 	// released is zero unless the node has granted the token, and its client has removed it.
 	released time.Time
 	// listed has the nodes whose clients were listed after that, while its connection, that of peer, was still open.
@@ -114,7 +114,7 @@ func (t *tokenLog) addUses(voter int, sampled period, uses []trace.TokenUse) {
 		id := keyToken{u.Key, u.Token}
 		if !u.Releases {
 			a := &attempt{party: party{dialect.GroupOf(u.Key), u.Host}, keyToken: id, voter: voter, addr: u.Addr, at: u.At}
-			a.heard = n.heard + u.At.Sub(sampled.from)
+			a.tracedFor = n.tracedFor + u.At.Sub(sampled.from)
 			n.attempts = append(n.attempts, a)
 			unreleased[id] = a
 		} else if unreleased[id] != nil && t.isOnLock(u) {
@@ -123,7 +123,7 @@ func (t *tokenLog) addUses(voter int, sampled period, uses []trace.TokenUse) {
 		}
 	}
 	n.samples = append(n.samples, sampled)
-	n.heard += sampled.until.Sub(sampled.from)
+	n.tracedFor += sampled.until.Sub(sampled.from)
 	t.forget(sampled.until.Add(-tokenMemory))
 }
 
@@ -157,13 +157,13 @@ func (t *tokenLog) addStored(locks []*inspect.Lock, at time.Time) {
 		for i, c := range l.Copies {
 			isStored := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
 			if isStored && c.HasToken {
-				t.noteStored(keyToken{l.ID.Key, trace.TokenID(c.Token)}, i, free, at)
+				t.markStored(keyToken{l.ID.Key, trace.TokenID(c.Token)}, i, free, at)
 			}
 		}
 	}
 }
 
-func (t *tokenLog) noteStored(id keyToken, voter int, free nodeSet, at time.Time) {
+func (t *tokenLog) markStored(id keyToken, voter int, free nodeSet, at time.Time) {
 	if t.stored[id] == nil && len(t.stored) < maxTokens {
 		t.stored[id] = &storedToken{free: free, first: at}
 	}
@@ -203,7 +203,7 @@ func (t *tokenLog) addCensus(began time.Time, listings []*listing) {
 		}
 		n.lasting = listings[i].lasting
 		for p, at := range listings[i].active {
-			noteLatest(n.active, p, at)
+			keepLatest(n.active, p, at)
 		}
 		for _, a := range n.attempts {
 			p, isOpen := n.lasting[a.addr]
@@ -218,14 +218,14 @@ func (t *tokenLog) addCensus(began time.Time, listings []*listing) {
 	}
 }
 
-// heardDuring is for how long the node was sampled in a period.
-func (n *nodeTokens) heardDuring(p period) (heard time.Duration) {
+// tracedDuring is for how long the node was sampled in a period.
+func (n *nodeTokens) tracedDuring(p period) (traced time.Duration) {
 	for _, m := range n.samples {
 		if m.from.After(p.from) && m.until.Before(p.until) {
-			heard += m.until.Sub(m.from)
+			traced += m.until.Sub(m.from)
 		}
 	}
-	return heard
+	return traced
 }
 
 // hasBeenActive reports whether a peer may have sent a command since a time. CLIENT LIST counts whole seconds.

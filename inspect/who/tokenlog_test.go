@@ -18,7 +18,7 @@ func TestForgottenSamplesAndGapsAreNoSampledTime(t *testing.T) {
 
 	for at, want := range map[int]time.Duration{10: 0, 60: time.Second, gap: 0, 90: time.Second, 100: 0} {
 		around := period{second(at - 1), second(at + 2)}
-		if got := log.nodes[0].heardDuring(around); got != want {
+		if got := log.nodes[0].tracedDuring(around); got != want {
 			t.Errorf("second %d: %v, want %v", at, got, want)
 		}
 	}

@@ -33,9 +33,9 @@ type tour struct {
 	// or at if it stays.
 	home, at, next int
 	isVisiting     bool
-	// heardBefore is the sampled time of the present node before this turn.
-	heardBefore time.Duration
-	visited     []time.Time // by node
+	// tracedBefore is the sampled time of the present node before this turn.
+	tracedBefore time.Duration
+	visited      []time.Time // by node
 	// lastUse is the last lock command at home.
 	lastUse time.Time
 
@@ -47,7 +47,7 @@ type tour struct {
 func (t *tour) counts(key string) bool     { return len(t.keys) == 0 || slices.Contains(t.keys, key) }
 func (t *tour) isQuiet(now time.Time) bool { return now.Sub(t.lastUse) > quietTime }
 
-func (t *tour) noteEvidence(c *comparison) {
+func (t *tour) updateEvidence(c *comparison) {
 	t.unproven = c.unproven(t.keys)
 	t.usedByOthers = c.usedByOthers(t.home, store.Now())
 	t.awaitsCensus = false
@@ -87,7 +87,7 @@ func (s *Session) arriveAt(voter int) {
 	t.next = voter
 	t.isVisiting = t.isOn && voter != t.home
 	if t.isOn {
-		t.heardBefore = s.tokens.nodes[voter].heard
+		t.tracedBefore = s.tokens.nodes[voter].tracedFor
 		t.visited[voter] = store.Now()
 	}
 	for _, srv := range s.servers {
@@ -121,7 +121,7 @@ func (s *Session) steer(ctx context.Context, r Request) {
 	if srv == nil {
 		return
 	}
-	s.noteUse(srv)
+	s.followUse(srv)
 	if t.next == t.at {
 		t.next = s.chooseNext(r, srv)
 	}
@@ -146,8 +146,8 @@ func (s *Session) tracedServer() *server {
 	return nil
 }
 
-// noteUse keeps the trace on a visited node that gets lock commands while its home gets none.
-func (s *Session) noteUse(srv *server) {
+// followUse keeps the trace on a visited node that gets lock commands while its home gets none.
+func (s *Session) followUse(srv *server) {
 	t := &s.tour
 	used := t.lastUse
 	for key, l := range srv.replayed {
@@ -170,11 +170,11 @@ func (s *Session) chooseNext(r Request, srv *server) int {
 	t := &s.tour
 	now := store.Now()
 	wanted := s.allowedOf(s.wantedNodes(r, now))
-	heard := s.tokens.nodes[t.at].heard - t.heardBefore
+	tracedFor := s.tokens.nodes[t.at].tracedFor - t.tracedBefore
 	if srv.stream != nil { // the running sample is finished first
-		heard += sampleTime
+		tracedFor += sampleTime
 	}
-	if heard+lateTimer < t.shortestTurn(r, wanted, now) && !srv.waitsForBudget() {
+	if tracedFor+lateTimer < t.shortestTurn(r, wanted, now) && !srv.waitsForBudget() {
 		return t.at
 	}
 	for i := range s.nodes {

@@ -117,7 +117,7 @@ func logSamples(sessions ...*Session) *sampleLog {
 		s.OnSample = func(output string) {
 			m := new(sample)
 			for line := range strings.Lines(output) {
-				m.noteTime(line)
+				m.readTime(line)
 			}
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -140,7 +140,7 @@ func (l *sampleLog) wantNoOverlap(t *testing.T) {
 }
 
 func hasSampledAllNodes(r Report) bool {
-	return !slices.ContainsFunc(r.Reach.Nodes, func(n SampledNode) bool { return n.Heard == 0 })
+	return !slices.ContainsFunc(r.Reach.Nodes, func(n SampledNode) bool { return n.TracedFor == 0 })
 }
 
 func TestATourSamplesOneNodeAfterAnother(t *testing.T) {
@@ -311,7 +311,7 @@ func TestOtherNodesAreSearchedOnlyWhileTheTracedOneIsQuietAndNotAgainAtOnce(t *t
 			now := store.Now()
 			s.tour = tour{isOn: true, lastUse: now.Add(-c.sinceUse), visited: []time.Time{now, now.Add(-c.sinceVisit)}}
 			s.tokens.reset(s.nodes, r)
-			s.tokens.nodes[home].heard = turnTime
+			s.tokens.nodes[home].tracedFor = turnTime
 			if got := s.chooseNext(r, s.newServer("n1", "n1", 0)); got != c.want {
 				t.Errorf("node %d is next, want %d", got, c.want)
 			}

@@ -71,9 +71,9 @@ func isHeldElsewhere(l *inspect.Lock, voter int) bool {
 	return answer == inspect.AnswerFree || answer == inspect.AnswerOther
 }
 
-// noteRead takes the states of all followed locks. It returns one that was acquired or renewed without
+// recordRead takes the states of all followed locks. It returns one that was acquired or renewed without
 // the sampled node, or nil.
-func (v *voters) noteRead(states map[string]*inspect.Lock) (writtenElsewhere *inspect.Lock) {
+func (v *voters) recordRead(states map[string]*inspect.Lock) (writtenElsewhere *inspect.Lock) {
 	v.noQuorum = false
 	tokens := make(map[string]blockingToken)
 	for key, l := range states {
@@ -107,8 +107,8 @@ func (v *voters) noteRead(states map[string]*inspect.Lock) (writtenElsewhere *in
 	return writtenElsewhere
 }
 
-// noteGrants takes the same states, and returns the tokens on a node that no read has found on a quorum, by key.
-func (v *voters) noteGrants(states map[string]*inspect.Lock, voter int) (belowQuorum map[string]string) {
+// recordGrants takes the same states, and returns the tokens on a node that no read has found on a quorum, by key.
+func (v *voters) recordGrants(states map[string]*inspect.Lock, voter int) (belowQuorum map[string]string) {
 	before := v.granted
 	v.granted = make(map[string]string)
 	belowQuorum = make(map[string]string)
@@ -190,8 +190,8 @@ func (s *Session) chooseVoter(ctx context.Context, r Request) {
 	if len(snapshot.Locks) < len(r.Keys) && !hasHungNode {
 		snapshot, _ = s.reader.Get(ctx, r.Keys...)
 	}
-	s.voters.noteRead(locksByKey(snapshot))
-	s.noteNodes(snapshot)
+	s.voters.recordRead(locksByKey(snapshot))
+	s.updateNodes(snapshot)
 
 	nodes := snapshot.Target.Nodes
 	if len(nodes) != len(s.nodes) {
@@ -216,8 +216,8 @@ func (s *Session) chooseVoter(ctx context.Context, r Request) {
 	}
 }
 
-// noteNodes takes a read of the session.
-func (s *Session) noteNodes(read inspect.Snapshot) {
+// updateNodes takes a read of the session.
+func (s *Session) updateNodes(read inspect.Snapshot) {
 	s.voters.down = nodesWithoutReply(read.Target)
 	s.tokens.addStored(read.Locks, read.At)
 }
@@ -263,14 +263,14 @@ func (s *Session) applyVotes(srv *server, states map[string]*inspect.Lock) {
 	if len(s.nodes) == 1 {
 		return
 	}
-	writtenElsewhere := s.voters.noteRead(states)
+	writtenElsewhere := s.voters.recordRead(states)
 	lost := s.lacksQuorum()
 	if s.voters.noQuorum && !lost { // the next read decides
 		return
 	}
 
 	srv.replay.SetQuorumLost(lost)
-	srv.replay.SetBelowQuorum(srv.db, s.voters.noteGrants(states, srv.voter))
+	srv.replay.SetBelowQuorum(srv.db, s.voters.recordGrants(states, srv.voter))
 	srv.replay.SetHeldElsewhere(srv.db, s.voters.absentFrom(srv.voter))
 	srv.index()
 	s.voters.followClients(srv, writtenElsewhere)

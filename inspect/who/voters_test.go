@@ -70,7 +70,7 @@ func TestTwoReadsConfirmAHolderOnOtherNodes(t *testing.T) {
 	} {
 		var v voters
 		for answers := range strings.FieldsSeq(reads) {
-			v.noteRead(votedLock(answers))
+			v.recordRead(votedLock(answers))
 		}
 		got := v.absentFrom(0)["k"]
 		if got != want {
@@ -96,7 +96,7 @@ func TestTheTraceLeavesANodeOnlyIfClientsHave(t *testing.T) {
 			if c.getsCommands {
 				srv.replayed = map[string]trace.Lock{"k": {Last: srv.sampled}}
 			}
-			v.followClients(srv, v.noteRead(votedLock(c.reads[second%2])))
+			v.followClients(srv, v.recordRead(votedLock(c.reads[second%2])))
 		}
 		if v.sampled != c.want {
 			t.Errorf("%s: node %d, want %d", name, v.sampled, c.want)
@@ -109,7 +109,7 @@ func TestAHolderThatLosesItsQuorumIsNoAttempt(t *testing.T) {
 		var v voters
 		var below map[string]string
 		for answers := range strings.FieldsSeq(reads) {
-			below = v.noteGrants(votedLock(answers), 0)
+			below = v.recordGrants(votedLock(answers), 0)
 		}
 		if below["k"] != want {
 			t.Errorf("%s: %q, want %q", reads, below["k"], want)
@@ -120,7 +120,7 @@ func TestAHolderThatLosesItsQuorumIsNoAttempt(t *testing.T) {
 func TestATokenPerNodeIsNoAttempt(t *testing.T) {
 	states := votedLock("abcde")
 	states["k"].Owners = nil
-	below := new(voters).noteGrants(states, 0)
+	below := new(voters).recordGrants(states, 0)
 	if len(below) > 0 {
 		t.Error(below)
 	}

@@ -14,7 +14,7 @@ func (r *Results) AddWanted(s inspect.Snapshot) inspect.Snapshot {
 	wanted := make(map[string]*inspect.Lock)
 	for key, x := range r.locks {
 		onlyFails := x.Acquisitions == 0 && x.FailedAttempts > 0 && s.At.Sub(x.At) < turnoverTime
-		if !onlyFails || x.State.State != inspect.Held || x.State.Sure() {
+		if !onlyFails || x.State.State != inspect.Held || x.State.IsCertain() {
 			continue
 		}
 		verdict := s.Assess(x.withSamples())

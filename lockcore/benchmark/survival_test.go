@@ -177,12 +177,12 @@ type workload struct {
 // startShortJobs has each short job take a new name every time, so that a failed release does not block it.
 func (w *workload) startShortJobs(ctx context.Context) {
 	for i, client := range w.clients[2*longJobs:] {
-		w.noteGrant(i)
+		w.recordGrant(i)
 		w.running.Go(func() {
 			for n := 0; sleep(ctx, jobPause) == nil; n++ {
 				hold, err := client.acquire(ctx, fmt.Sprint("short:", i, ":", n))
 				if err == nil {
-					w.noteGrant(i)
+					w.recordGrant(i)
 					hold.release()
 				}
 			}
@@ -190,7 +190,7 @@ func (w *workload) startShortJobs(ctx context.Context) {
 	}
 }
 
-func (w *workload) noteGrant(job int) {
+func (w *workload) recordGrant(job int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.lastGrant[job].IsZero() {

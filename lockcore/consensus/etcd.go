@@ -158,8 +158,8 @@ func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in obje
 	}
 
 	var conn net.Conn
-	noteConn := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { conn = got.Conn }}
-	req = req.WithContext(httptrace.WithClientTrace(ctx, noteConn))
+	captureConn := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { conn = got.Conn }}
+	req = req.WithContext(httptrace.WithClientTrace(ctx, captureConn))
 	c.requests.Add(1)
 	resp, err := c.transport.RoundTrip(req)
 	if err != nil {

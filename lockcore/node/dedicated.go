@@ -15,14 +15,14 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// maxInvalidated bounds the keys that a Tether keeps for its reader. More count as a flush.
+// maxInvalidated bounds the keys that a DedicatedConn keeps for its reader. More count as a flush.
 const maxInvalidated = 1 << 16
 
-var errTetherBroken = errors.New("the connection has broken")
+var errDedicatedConnBroken = errors.New("the connection has broken")
 
-// A Tether is a connection outside the pool that stays on one server, and reports at once when it breaks.
+// A DedicatedConn is a connection outside the pool that stays on one server, and reports at once when it breaks.
 // It never reconnects, and it is safe for concurrent use.
-type Tether struct {
+type DedicatedConn struct {
 	node        *Node
 	m           *monitor
 	timeout     time.Duration
@@ -40,33 +40,33 @@ type Tether struct {
 	tracks     bool
 
 	mu      sync.Mutex
-	replies chan tetherReply // of the present request
+	replies chan dedicatedReply // of the present request
 	keys    []string
 	flushed bool
 }
 
-type tetherReply struct {
+type dedicatedReply struct {
 	text string
 	list []any // nil unless the reply is a list
 	err  error
 }
 
-// TetherOptions say how to open a [Tether].
-type TetherOptions struct {
+// DedicatedOptions say how to open a [DedicatedConn].
+type DedicatedOptions struct {
 	// Login is used as by a client, but without [Driver.OnConnect].
 	Login *redis.Options
 	// Timeout is how long a reply may take before the connection is closed. A busy TLS server gets longer.
 	Timeout time.Duration
 	// IsUrgent reports whether further dials are added to one that gets no reply.
 	IsUrgent func() bool
-	// First may be nil. Its command can join the last round trip of the login, see [Tether.FirstReply]. That makes up
+	// First may be nil. Its command can join the last round trip of the login, see [DedicatedConn.FirstReply]. That makes up
 	// for the round trip which the node's own TLS connections spend on a PING after a failure.
 	First func() *redis.Cmd
 }
 
-// OpenTether connects and logs in. The connection is closed when ctx ends, and when the node is closed.
-// The caller must call [Tether.Settle] soon, since other dials may wait for that.
-func (d *Driver) OpenTether(ctx context.Context, o TetherOptions) (*Tether, error) {
+// OpenDedicatedConn connects and logs in. The connection is closed when ctx ends, and when the node is closed.
+// The caller must call [DedicatedConn.Settle] soon, since other dials may wait for that.
+func (d *Driver) OpenDedicatedConn(ctx context.Context, o DedicatedOptions) (*DedicatedConn, error) {
 	n := d.node
 	if n.life.Err() != nil {
 		return nil, redis.ErrClosed
@@ -97,7 +97,7 @@ func (d *Driver) OpenTether(ctx context.Context, o TetherOptions) (*Tether, erro
 		return nil, err
 	}
 
-	t := &Tether{
+	t := &DedicatedConn{
 		node: n, m: m, timeout: o.Timeout, lacksName: !n.borrowed && !n.nameless.Load(),
 		dialer: dialer, endReservation: endReservation, first: first,
 		broken: make(chan struct{}), invalidated: make(chan struct{}, 1), calling: make(chan struct{}, 1),
@@ -173,8 +173,8 @@ func pingWith(ctx context.Context, client *redis.Client, first *redis.Cmd) error
 	return err
 }
 
-// FirstReply returns the command of [TetherOptions.First] with its reply, or nil if the caller has yet to send it.
-func (t *Tether) FirstReply() *redis.Cmd {
+// FirstReply returns the command of [DedicatedOptions.First] with its reply, or nil if the caller has yet to send it.
+func (t *DedicatedConn) FirstReply() *redis.Cmd {
 	if t.first == nil || redis.IsLoadingError(t.first.Err()) {
 		return nil
 	}
@@ -182,16 +182,16 @@ func (t *Tether) FirstReply() *redis.Cmd {
 }
 
 // Close closes the connection.
-func (t *Tether) Close() {
+func (t *DedicatedConn) Close() {
 	t.endReservation()
 	_ = t.m.Close()
 	<-t.broken
 }
 
 // Broken is closed when the connection has ended.
-func (t *Tether) Broken() <-chan struct{} { return t.broken }
+func (t *DedicatedConn) Broken() <-chan struct{} { return t.broken }
 
-func (t *Tether) isBroken() bool {
+func (t *DedicatedConn) isBroken() bool {
 	select {
 	case <-t.broken:
 		return true
@@ -200,7 +200,7 @@ func (t *Tether) isBroken() bool {
 	}
 }
 
-func (t *Tether) read() {
+func (t *DedicatedConn) read() {
 	defer close(t.broken)
 	defer t.m.conn.Close()
 	for {
@@ -209,11 +209,11 @@ func (t *Tether) read() {
 			return
 		}
 		if kind == '>' {
-			t.notePush(words)
+			t.recordInvalidation(words)
 			continue
 		}
 
-		reply := tetherReply{err: err}
+		reply := dedicatedReply{err: err}
 		if len(words) > 0 {
 			reply.text = words[0]
 		}
@@ -234,8 +234,8 @@ func (t *Tether) read() {
 }
 
 // call returns a reply for each command, unless the connection breaks. The caller has filled t.calling.
-func (t *Tether) call(commands ...[]string) ([]tetherReply, error) {
-	arrivals := make(chan tetherReply, len(commands))
+func (t *DedicatedConn) call(commands ...[]string) ([]dedicatedReply, error) {
+	arrivals := make(chan dedicatedReply, len(commands))
 	t.mu.Lock()
 	t.replies = arrivals
 	t.mu.Unlock()
@@ -250,19 +250,19 @@ func (t *Tether) call(commands ...[]string) ([]tetherReply, error) {
 		return nil, err
 	}
 
-	replies := make([]tetherReply, len(commands))
+	replies := make([]dedicatedReply, len(commands))
 	for i := range replies {
 		select {
 		case replies[i] = <-arrivals:
 		case <-t.broken:
-			return nil, errTetherBroken
+			return nil, errDedicatedConnBroken
 		}
 	}
 	return replies, nil
 }
 
 // closeIfLost closes the connection once its overdue reply is no longer worth waiting for.
-func (t *Tether) closeIfLost(asked time.Time, returned <-chan struct{}) {
+func (t *DedicatedConn) closeIfLost(asked time.Time, returned <-chan struct{}) {
 	for t.dialer.keepsWaiting(asked) {
 		select {
 		case <-returned:
@@ -276,7 +276,7 @@ func (t *Tether) closeIfLost(asked time.Time, returned <-chan struct{}) {
 // Info returns the sections server and replication of INFO, or "" if the server rejects that. It fails only
 // if the connection breaks. If the server has become a replica, the node retires its other connections, as it
 // does after READONLY: a writable replica never sends that.
-func (t *Tether) Info() (string, error) {
+func (t *DedicatedConn) Info() (string, error) {
 	t.calling <- struct{}{}
 	defer func() { <-t.calling }()
 	if t.lacksInfo {
@@ -301,7 +301,7 @@ func (t *Tether) Info() (string, error) {
 }
 
 // ClientsInfo returns the section clients of INFO, or "" if that fails.
-func (t *Tether) ClientsInfo() string {
+func (t *DedicatedConn) ClientsInfo() string {
 	t.calling <- struct{}{}
 	defer func() { <-t.calling }()
 	if t.lacksInfo {
@@ -315,7 +315,7 @@ func (t *Tether) ClientsInfo() string {
 }
 
 // Eval runs a script that returns a string.
-func (t *Tether) Eval(source string, keys []string, args ...any) (string, error) {
+func (t *DedicatedConn) Eval(source string, keys []string, args ...any) (string, error) {
 	words := append([]string{"EVAL", source, strconv.Itoa(len(keys))}, keys...)
 	for _, arg := range args {
 		words = append(words, fmt.Sprint(arg))
@@ -331,8 +331,8 @@ func (t *Tether) Eval(source string, keys []string, args ...any) (string, error)
 }
 
 // Track returns the first 4096 bytes under each key, and "" where there is no string. The server then reports the
-// next change of each, see [Tether.Invalidated]. Track returns nil if the server does not allow that.
-func (t *Tether) Track(keys []string) []string {
+// next change of each, see [DedicatedConn.Invalidated]. Track returns nil if the server does not allow that.
+func (t *DedicatedConn) Track(keys []string) []string {
 	t.calling <- struct{}{}
 	defer func() { <-t.calling }()
 	if !t.triedTrack {
@@ -350,7 +350,7 @@ func (t *Tether) Track(keys []string) []string {
 		reads = append(reads, []string{"GETRANGE", key, "0", "4095"})
 	}
 	replies, _ := t.call(reads...) // Broken reports the failure
-	if slices.ContainsFunc(replies, func(r tetherReply) bool { return isRejection(r.err) }) {
+	if slices.ContainsFunc(replies, func(r dedicatedReply) bool { return isRejection(r.err) }) {
 		t.tracks = false
 		return nil
 	}
@@ -362,7 +362,7 @@ func (t *Tether) Track(keys []string) []string {
 	return values
 }
 
-func (t *Tether) notePush(words []string) {
+func (t *DedicatedConn) recordInvalidation(words []string) {
 	if len(words) == 0 || words[0] != "invalidate" {
 		return
 	}
@@ -380,11 +380,11 @@ func (t *Tether) notePush(words []string) {
 	}
 }
 
-// Invalidated signals that [Tether.TakeInvalidated] has something to return.
-func (t *Tether) Invalidated() <-chan struct{} { return t.invalidated }
+// Invalidated signals that [DedicatedConn.TakeInvalidated] has something to return.
+func (t *DedicatedConn) Invalidated() <-chan struct{} { return t.invalidated }
 
 // TakeInvalidated returns the tracked keys that have changed since the last call, or reports that all may have.
-func (t *Tether) TakeInvalidated() (keys []string, all bool) {
+func (t *DedicatedConn) TakeInvalidated() (keys []string, all bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	keys = t.keys

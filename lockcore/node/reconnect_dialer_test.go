@@ -272,7 +272,7 @@ func TestAllKindsOfConnectionShareOneHandshakeAfterAFailure(t *testing.T) {
 			others.Go(func() { _ = s.node.CheckReset(ctx) })
 			others.Go(func() {
 				options := &redis.Options{Dialer: client.Options().Dialer, Addr: "127.0.0.1:1", ContextTimeoutEnabled: true, MaxRetries: -1}
-				_, _ = node.DriverOf(s.node).OpenTether(ctx, node.TetherOptions{
+				_, _ = node.DriverOf(s.node).OpenDedicatedConn(ctx, node.DedicatedOptions{
 					Login: options, Timeout: time.Second, IsUrgent: func() bool { return true },
 				})
 			})

@@ -19,7 +19,7 @@ const shortestStandIn, longestStandIn = 10 * time.Second, time.Minute
 
 // standIn is a dedicated connection that carries the pool's requests.
 type standIn struct {
-	conn       *Tether
+	conn       *DedicatedConn
 	generation int64 // see [demotion]
 	// poolWaits ends when the pool may dial.
 	poolWaits   context.Context
@@ -33,7 +33,7 @@ func (s *standIn) isUsable() bool {
 
 // standInHook is the hook next to the wire of a single TLS server.
 type standInHook struct {
-	connecting atomic.Int32 // dedicated connections, from their dial until [Tether.Settle]
+	connecting atomic.Int32 // dedicated connections, from their dial until [DedicatedConn.Settle]
 	current    atomic.Pointer[standIn]
 }
 
@@ -59,8 +59,8 @@ func (n *Node) defersToDedicated(ctx context.Context, d *tlsDialer) bool {
 }
 
 // Settle lets other dials go on. If the server is busy and mayStandIn is set, the connection stands in for the pool
-// instead, see [Tether.Carry]. It must then have done what [Driver.OnConnect] would do.
-func (t *Tether) Settle(mayStandIn bool) {
+// instead, see [DedicatedConn.Carry]. It must then have done what [Driver.OnConnect] would do.
+func (t *DedicatedConn) Settle(mayStandIn bool) {
 	defer t.endReservation()
 	n := t.node
 	if !mayStandIn || n.topology != Single || !n.IsBusy() {
@@ -96,7 +96,7 @@ func (s *standIn) awaitPool() {
 }
 
 // StandsIn reports whether requests should go over the connection, which may be nil.
-func (t *Tether) StandsIn() bool {
+func (t *DedicatedConn) StandsIn() bool {
 	if t == nil {
 		return false
 	}
@@ -106,12 +106,12 @@ func (t *Tether) StandsIn() bool {
 
 // Carry returns a context whose requests go over the connection while it stands in. Their replies must be numbers,
 // strings or lists of strings. Any other request ends the pool's wait.
-func (t *Tether) Carry(ctx context.Context) context.Context {
+func (t *DedicatedConn) Carry(ctx context.Context) context.Context {
 	return context.WithValue(ctx, dedicatedKey{}, t)
 }
 
 // carrier returns the connection for a request, or nil for the pool.
-func (h *standInHook) carrier(ctx context.Context) *Tether {
+func (h *standInHook) carrier(ctx context.Context) *DedicatedConn {
 	s := h.current.Load()
 	if !s.isUsable() {
 		return nil
@@ -146,7 +146,7 @@ func (h *standInHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.
 
 // process returns the first error, as a pipeline does. It returns when ctx ends, but the connection goes on
 // waiting for the replies, so that no later request can get them.
-func (t *Tether) process(ctx context.Context, r request) (first error) {
+func (t *DedicatedConn) process(ctx context.Context, r request) (first error) {
 	select {
 	case t.calling <- struct{}{}:
 	case <-ctx.Done():
@@ -154,7 +154,7 @@ func (t *Tether) process(ctx context.Context, r request) (first error) {
 	}
 
 	commands := r.words()
-	var replies []tetherReply
+	var replies []dedicatedReply
 	finished := make(chan error, 1)
 	go func() {
 		defer func() { <-t.calling }()
@@ -198,7 +198,7 @@ func (r request) words() [][]string {
 	return commands
 }
 
-func (r tetherReply) storeIn(cmd redis.Cmder) {
+func (r dedicatedReply) storeIn(cmd redis.Cmder) {
 	cmd.SetErr(r.err)
 	switch cmd := cmd.(type) {
 	case *redis.StringCmd:

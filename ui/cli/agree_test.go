@@ -106,9 +106,9 @@ func TestAllCommandsAgree(t *testing.T) {
 // countedLocks is the pattern of a scene's counts in a sentence.
 func countedLocks(scene agreetest.Scene) string {
 	if scene.Possible > 0 {
-		return fmt.Sprintf(`%d locks? \(plus %d possible locks?\)`, scene.Sure, scene.Possible)
+		return fmt.Sprintf(`%d locks? \(plus %d possible locks?\)`, scene.Certain, scene.Possible)
 	}
-	return fmt.Sprintf("%d locks?", scene.Sure)
+	return fmt.Sprintf("%d locks?", scene.Certain)
 }
 
 func lockOfScene(scene agreetest.Scene, key string) *inspect.Lock {
@@ -138,7 +138,7 @@ func checkWatch(t *testing.T, scene agreetest.Scene, match func(where, got, patt
 		case len(l.History) > 0:
 			lines[want.Key] = " " + strings.ToLower(want.Status) + " +" + rest
 		case want.Age != "":
-			e := inspect.Event{At: l.HeldSince, Kind: inspect.Taken, Key: want.Key, Token: o.Token, Owner: o.Name, Perhaps: !l.Sure()}
+			e := inspect.Event{At: l.HeldSince, Kind: inspect.Taken, Key: want.Key, Token: o.Token, Owner: o.Name, Perhaps: !l.IsCertain()}
 			if want.Status == "TWO-HOLDERS?" {
 				e.Reason = &inspect.Reason{Cause: inspect.CauseAfterExpiry}
 				e.Text = e.Reason.Text(e.Kind)

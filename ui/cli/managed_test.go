@@ -151,7 +151,7 @@ func runOutlastsIdleTimeout(t *testing.T, s *harness.Site, m labtest.Managed) {
 // let the server close the first connection, and the command would end.
 func whoWithIdleTimeout(t *testing.T, s *harness.Site, m labtest.Managed, keys []string) (e harness.Result) {
 	connecting, connected := context.WithCancel(t.Context())
-	noteReport := func(who.Report) bool {
+	onReport := func(who.Report) bool {
 		connected()
 		return true
 	}
@@ -159,7 +159,7 @@ func whoWithIdleTimeout(t *testing.T, s *harness.Site, m labtest.Managed, keys [
 	running.Go(func() {
 		defer connected()
 		args := []string{"who", "--cacert", m.CAFile, "--for", "3s", keys[0], keys[1]}
-		e = harness.RunAwaiting(t, s.Env(), args, noteReport, harness.TracedIfPossible, harness.KeyPolled(keys[0]), harness.KeyPolled(keys[1]))
+		e = harness.RunAwaiting(t, s.Env(), args, onReport, harness.TracedIfPossible, harness.KeyPolled(keys[0]), harness.KeyPolled(keys[1]))
 	})
 	<-connecting.Done()
 	m.WithIdleTimeout(t, running.Wait)

@@ -57,10 +57,10 @@ func (a *App) place(r lockview.Arranged) {
 	a.shown, a.loaded, a.counts, a.lost = r.Snap, true, r.Counts, r.Lost
 	a.locks.SetRows(r)
 	a.reserveLeaderRows()
-	a.locks.NoteHandovers(&a.handovers, r.Snap.At)
+	a.locks.UpdateHandovers(&a.handovers, r.Snap.At)
 	a.detail.SetData(&a.shown, a.shownTime())
 	if a.traced != nil || a.recorded() {
-		a.events.NoteClients(&a.shown)
+		a.events.UpdateClients(&a.shown)
 	}
 	a.events.SetData(&a.shown)
 	a.fillView()

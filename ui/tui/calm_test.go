@@ -69,7 +69,7 @@ func TestAnOutageComesBeforeAnUntracedSuspect(t *testing.T) {
 
 func TestTheHeadlineOfATraceStaysWhileGapsComeAndGo(t *testing.T) {
 	t.Parallel()
-	traced := plainLock("lock:a", "h", time.Minute).WithHeard(inspect.Heard{At: t0, Continuous: true})
+	traced := plainLock("lock:a", "h", time.Minute).WithTraceResult(inspect.TraceResult{At: t0, Continuous: true})
 	s := foldedScreen(t, 160, 36, traceable(new([][]string)), onNodes(1, traced))
 	s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}) // the trace never returns
 	for _, snap := range []inspect.Snapshot{onNodes(1, traced), onNodes(1, traced, plainLock("lock:b", "h", time.Minute))} {
@@ -128,7 +128,7 @@ func TestTheHeadlineSaysThatATraceKeepsMissingCommands(t *testing.T) {
 	s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now})
 	load := func(after time.Duration, continuous bool) {
 		s.now = t0.Add(after)
-		snap := onNodes(1, l.WithHeard(inspect.Heard{At: s.now, Continuous: continuous}))
+		snap := onNodes(1, l.WithTraceResult(inspect.TraceResult{At: s.now, Continuous: continuous}))
 		snap.At = s.now
 		s.load(snap)
 	}

@@ -53,15 +53,15 @@ func contendedAt(second int, traced bool) inspect.Snapshot {
 	if !traced {
 		return s
 	}
-	traceResult := inspect.Heard{
+	traceResult := inspect.TraceResult{
 		At: at, For: at.Sub(t0), Acquisitions: present, Continuous: true, Wait: 2 * turn,
-		Holders: []inspect.HeardClient{{Addr: clientOfTurn(present), Token: tokenOfTurn(present), Certain: true, At: l.HeldSince}},
+		Holders: []inspect.TracedClient{{Addr: clientOfTurn(present), Token: tokenOfTurn(present), Certain: true, At: l.HeldSince}},
 	}
 	for n := present + 1; n <= present+2; n++ {
-		traceResult.Waiters = append(traceResult.Waiters, inspect.HeardClient{Addr: clientOfTurn(n), Certain: true, Count: 1, At: at})
+		traceResult.Waiters = append(traceResult.Waiters, inspect.TracedClient{Addr: clientOfTurn(n), Certain: true, Count: 1, At: at})
 		past.Waits = append(past.Waits, inspect.TracedWait{Addr: clientOfTurn(n), First: startOf(n - 2), Last: at, Count: 1})
 	}
-	s.Locks[0] = l.WithHeard(traceResult)
+	s.Locks[0] = l.WithTraceResult(traceResult)
 	s.Locks[0].Traced = past
 	return s
 }
@@ -168,7 +168,7 @@ func TestTheUsualWaitIsALowerBoundInATraceWithGaps(t *testing.T) {
 	s := watchContention(t, 120, 36, plain, true)
 	s.mustNotShow("usual wait at least")
 	sampled := contendedAt(32, true)
-	sampled.Locks[0].Heard.Continuous = false
+	sampled.Locks[0].TraceResult.Continuous = false
 	s.now = sampled.At
 	s.load(sampled)
 	s.mustShow("usual wait at least 4.0s")
@@ -189,7 +189,7 @@ func TestWaitersAreNoneOnlyInAnUnbrokenTrace(t *testing.T) {
 	t.Parallel()
 	for continuous, want := range map[bool]string{true: "none", false: "?"} {
 		snap := contendedAt(0, true)
-		snap.Locks = append(snap.Locks, plainLock("lock:quiet", "hhhhh", time.Minute).WithHeard(inspect.Heard{At: t0, Continuous: continuous}))
+		snap.Locks = append(snap.Locks, plainLock("lock:quiet", "hhhhh", time.Minute).WithTraceResult(inspect.TraceResult{At: t0, Continuous: continuous}))
 		s := newScreen(t, 120, 36, plain, Config{})
 		s.load(snap)
 		if !slices.Contains(strings.Fields(s.lineWith("lock:quiet")), want) {

@@ -31,7 +31,7 @@ func TestARisingCountIsNotShownAsChangingHands(t *testing.T) {
 			l.HeldSince = s.now
 			l.Findings = []inspect.Finding{{ID: evidence.FindingHot, Severity: inspect.Low}}
 			if c.acquisitions > 0 {
-				l.Heard = &inspect.Heard{At: s.now, Acquisitions: c.acquisitions}
+				l.TraceResult = &inspect.TraceResult{At: s.now, Acquisitions: c.acquisitions}
 			}
 			l.History = []inspect.Event{{Kind: inspect.HandedOver}, {Kind: inspect.Taken}} // as after a hot period
 			l.SetCountsUp(c.countsUp)

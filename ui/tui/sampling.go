@@ -42,15 +42,15 @@ func (a *App) needsTrace() bool {
 	return a.loaded && !began && canTrace
 }
 
-// noteTrace keeps for each database when a trace of all locks last had results. A trace that was
+// recordTrace keeps for each database when a trace of all locks last had results. A trace that was
 // refused has none, and must not reassure.
-func (a *App) noteTrace(s *inspect.Snapshot) {
+func (a *App) recordTrace(s *inspect.Snapshot) {
 	if a.sampling == nil {
 		return
 	}
 	if slices.ContainsFunc(s.Locks, func(l *inspect.Lock) bool { return isBeingTraced(s, l) }) {
 		a.traced[s.Target.DB] = s.At
-		isContinuous := func(l *inspect.Lock) bool { return isBeingTraced(s, l) && l.Heard.Continuous }
+		isContinuous := func(l *inspect.Lock) bool { return isBeingTraced(s, l) && l.TraceResult.Continuous }
 		if slices.ContainsFunc(s.Locks, isContinuous) {
 			a.sampling.gapsSince = time.Time{}
 		} else if a.sampling.gapsSince.IsZero() {
@@ -74,7 +74,7 @@ func (a *App) traceHasGaps() bool {
 }
 
 func isBeingTraced(s *inspect.Snapshot, l *inspect.Lock) bool {
-	return l.Heard != nil && s.At.Sub(l.Heard.At) < screen.StaleAfter(s.Interval)
+	return l.TraceResult != nil && s.At.Sub(l.TraceResult.At) < screen.StaleAfter(s.Interval)
 }
 
 // traceOffer says what the list cannot know before a trace, or is "". The view never starts MONITOR by itself.

@@ -13,7 +13,7 @@ import (
 )
 
 // sampledLock is a snapshot with one stuck lock whose token names no owner.
-func sampledLock(traced *inspect.Heard) inspect.Snapshot {
+func sampledLock(traced *inspect.TraceResult) inspect.Snapshot {
 	const token = "zfaY5ErJ/3P7VIvRRK2S5Q=="
 	expiry := inspect.Expiry{At: t0.Add(time.Hour)}
 	l := &inspect.Lock{
@@ -26,7 +26,7 @@ func sampledLock(traced *inspect.Heard) inspect.Snapshot {
 		for i := range traced.Holders {
 			traced.Holders[i].Token = token
 		}
-		l = l.WithHeard(*traced)
+		l = l.WithTraceResult(*traced)
 	}
 	nodes := []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp, SampledAt: t0}}
 	return inspect.Snapshot{
@@ -36,21 +36,21 @@ func sampledLock(traced *inspect.Heard) inspect.Snapshot {
 
 func TestSamplesOnTheScreen(t *testing.T) {
 	at := t0.Add(-40 * time.Second)
-	waiters := []inspect.HeardClient{{Addr: "10.2.4.31:4011", Certain: true, Count: 3, At: at}}
-	holder := func(certain bool) []inspect.HeardClient {
-		return []inspect.HeardClient{{Addr: "10.2.4.17:5122", Certain: certain, At: at, Name: "web\x1b[2J"}}
+	waiters := []inspect.TracedClient{{Addr: "10.2.4.31:4011", Certain: true, Count: 3, At: at}}
+	holder := func(certain bool) []inspect.TracedClient {
+		return []inspect.TracedClient{{Addr: "10.2.4.17:5122", Certain: certain, At: at, Name: "web\x1b[2J"}}
 	}
 	for name, c := range map[string]struct {
-		traced       *inspect.Heard
+		traced       *inspect.TraceResult
 		list, detail []string
 		addr         string
 	}{
 		"not sampled": {nil, []string{"Press o to see waiters"}, nil, ""},
-		"certain": {&inspect.Heard{At: at, Holders: holder(true), Waiters: waiters},
+		"certain": {&inspect.TraceResult{At: at, Holders: holder(true), Waiters: waiters},
 			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "blocks 3 clients."},
 			[]string{"10.2.4.17:5122 (confirmed", "3 clients waiting"}, "10.2.4.17"},
-		"likely": {&inspect.Heard{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
-		"not heard": {&inspect.Heard{At: at}, []string{"none in the last MONITOR sample (40s ago)", "unknown (last MONITOR sample 40s ago)", "Press o"},
+		"likely": {&inspect.TraceResult{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
+		"not traced": {&inspect.TraceResult{At: at}, []string{"none in the last MONITOR sample (40s ago)", "unknown (last MONITOR sample 40s ago)", "Press o"},
 			[]string{"address unknown (last MONITOR sample"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -202,7 +202,7 @@ func TestConfirmedWaitersReplaceTheLikelyOnesInTheFindings(t *testing.T) {
 	snap := sampledLock(nil)
 	l := snap.Locks[0]
 	l.Flags, l.Findings = nil, []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Low}}
-	snap.Locks[0] = l.WithHeard(inspect.Heard{At: t0, Waiters: []inspect.HeardClient{{Addr: "10.2.4.31:4011", Certain: true, Count: 2, At: t0}}})
+	snap.Locks[0] = l.WithTraceResult(inspect.TraceResult{At: t0, Waiters: []inspect.TracedClient{{Addr: "10.2.4.31:4011", Certain: true, Count: 2, At: t0}}})
 	s := newScreen(t, 80, 24, plain, Config{})
 	s.load(snap)
 	s.press("6")

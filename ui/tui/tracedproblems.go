@@ -24,7 +24,7 @@ type tracedProblems struct {
 // waiterStatuses are the problems that a trace shows by finding waiters. The others come from bugs or from polling.
 var waiterStatuses = []inspect.StatusName{inspect.StatusBlocking, inspect.StatusConvoy, inspect.StatusDeadlock}
 
-func (a *App) noteTracedProblems(s *inspect.Snapshot) {
+func (a *App) updateTracedProblems(s *inspect.Snapshot) {
 	if a.traced == nil { // no trace was started
 		return
 	}

@@ -40,7 +40,7 @@ func TestTheSummaryKeepsAProblemThatATraceHasShown(t *testing.T) {
 		s := newScreen(t, 160, 36, plain, conf)
 		s.load(onNodes(1, healthy))
 		call := s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now})
-		s.load(onNodes(1, healthy, traced.WithHeard(inspect.Heard{At: t0, Acquisitions: 2})))
+		s.load(onNodes(1, healthy, traced.WithTraceResult(inspect.TraceResult{At: t0, Acquisitions: 2})))
 		s.run(call)
 		s.load(onNodes(1, healthy))
 		if !strings.Contains(s.prose(), c.want) {

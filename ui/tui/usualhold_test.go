@@ -22,7 +22,7 @@ func TestThePanelAndTheDetailsHaveOneUsualHoldTime(t *testing.T) {
 		l := plainLock("lock:a", "h", time.Hour)
 		l.HeldSince = ago(20 * time.Second)
 		l.Refused = c.refused
-		l.Heard = &inspect.Heard{At: t0, FailedAttempts: c.refused}
+		l.TraceResult = &inspect.TraceResult{At: t0, FailedAttempts: c.refused}
 		l.Findings = []inspect.Finding{{ID: evidence.FindingHeldLong, Severity: inspect.Low, Text: ofKey}}
 		snap := onNodes(1, l)
 		if c.released > 0 {

@@ -13,10 +13,10 @@ import (
 // process keeps up with the tests that are running.
 
 const (
-	// The process keeps up if it can sleep probeRounds times for probePause within probeLimit.
-	probeRounds = 5
-	probePause  = time.Millisecond
-	probeLimit  = 25 * time.Millisecond
+	// The process keeps up if it can sleep checkRounds times for checkPause within checkLimit.
+	checkRounds = 5
+	checkPause  = time.Millisecond
+	checkLimit  = 25 * time.Millisecond
 	// longestAdmission lets the tests go on, one by one, on a machine that never has time to spare.
 	longestAdmission = 5 * time.Second
 )
@@ -58,9 +58,9 @@ func isAdmitted(name string) bool {
 
 func keepsUp() bool {
 	began := time.Now()
-	for range probeRounds {
-		time.Sleep(probePause)
+	for range checkRounds {
+		time.Sleep(checkPause)
 		runtime.Gosched() // a goroutine that a timer wakes runs before the others that are ready
 	}
-	return time.Since(began) < probeLimit
+	return time.Since(began) < checkLimit
 }

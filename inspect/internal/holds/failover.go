@@ -42,23 +42,23 @@ const (
 	discoveryTime = time.Minute
 )
 
-// NoteFailover adds the outage of a failover to the log.
-func (l *Log) NoteFailover(from, to time.Time, oldStayedUp bool) {
+// AddFailover adds the outage of a failover to the log.
+func (l *Log) AddFailover(from, to time.Time, oldStayedUp bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	latest := l.failovers[max(0, len(l.failovers)+1-maxFailovers):]
 	l.failovers = append(latest, outage{from.Add(-PollDelay), to.Add(PollDelay), oldStayedUp})
 }
 
-// NotePromotion takes the first reply of a primary that was a replica at some time before.
-func (l *Log) NotePromotion(by time.Time) {
+// RecordPromotion takes the first reply of a primary that was a replica at some time before.
+func (l *Log) RecordPromotion(by time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.promotedBy = timeorder.EarlierKnown(l.promotedBy, by)
 }
 
-// NoteRenewal takes a polled renewal of a running hold, which the log gets only at its end.
-func (l *Log) NoteRenewal(key string) {
+// MarkRenewed takes a polled renewal of a running hold, which the log gets only at its end.
+func (l *Log) MarkRenewed(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	k := l.find(key)

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-func primaryCrashesAt100(l *testLog) { l.NoteFailover(second(100), second(105), false) }
-func switchoverAt100(l *testLog)     { l.NoteFailover(second(100), second(105), true) }
-func promotedBeforeRun(l *testLog)   { l.NotePromotion(second(0)) }
+func primaryCrashesAt100(l *testLog) { l.AddFailover(second(100), second(105), false) }
+func switchoverAt100(l *testLog)     { l.AddFailover(second(100), second(105), true) }
+func promotedBeforeRun(l *testLog)   { l.RecordPromotion(second(0)) }
 
 func TestWhichExpiriesAFailoverExplains(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -74,7 +74,7 @@ func TestWhatTheLogAddsToAnExpiryAroundASwitchover(t *testing.T) {
 		switchoverAt100(l)
 		l.traced(c.logged)
 		if c.successorRenews {
-			l.NoteRenewal(loggedKey)
+			l.MarkRenewed(loggedKey)
 		}
 		got := l.FailoverOfExpiry(loggedKey, parseHold(t, c.hold))
 		if got != c.want {

@@ -30,12 +30,12 @@ func TestOnlyANewSignChangesAGroup(t *testing.T) {
 	for _, order := range [][]Sign{{Upkeep, UsedAsLock}, {UsedAsLock, Upkeep}} {
 		log := new(Log)
 		for _, s := range append([]Sign{UnpairedDelete}, order...) {
-			log.Note("lock:a", s, start)
+			log.AddSign("lock:a", s, start)
 			log.Groups(start)
 		}
 		g := log.Groups(start)[0]
-		log.Note("lock:a", Upkeep, start)
-		log.Note("lock:a", UsedAsLock, start)
+		log.AddSign("lock:a", Upkeep, start)
+		log.AddSign("lock:a", UsedAsLock, start)
 		if g.Evidence != (Evidence{Upkeep: true, UsedAsLock: true, UnpairedDeletes: 1}) || log.Groups(start)[0] != g {
 			t.Errorf("%v: %+v", order, g)
 		}
@@ -58,7 +58,7 @@ func TestWhichHoldsAgreeOnATTL(t *testing.T) {
 	} {
 		g := new(Group)
 		for _, h := range c.holds {
-			g.noteTTL(&h)
+			g.recordTTL(&h)
 		}
 		if g.TTLStreak != c.streak || g.MixedTTLs != c.mixed {
 			t.Errorf("%s: %+v", name, g.Evidence)

@@ -21,12 +21,12 @@ func (c *contribution) learnFromRelease(g *Group, h *Hold, now time.Time) {
 	// A second observation of the hold must not be compared with the first.
 	if !c.compared {
 		c.compared = true
-		c.outlier = g.noteOutlier(h, now)
+		c.outlier = g.handleOutlier(h, now)
 	}
 	if c.outlier || g.endedInCleanup(h, now) {
 		return
 	}
-	c.conclusive = c.conclusive || g.noteRelease(h)
+	c.conclusive = c.conclusive || g.recordRelease(h)
 	if c.recent == 0 && h.StartSeen && d > 0 {
 		c.recent = d
 		g.Recent = append(g.Recent[max(0, len(g.Recent)+1-maxRecent):], d)
@@ -58,9 +58,9 @@ func (c *contribution) withdrawRelease(g *Group) {
 	c.conclusive = false
 }
 
-// noteRelease reports whether a release shows how long the group's holds last. It does not if its start was
+// recordRelease reports whether a release shows how long the group's holds last. It does not if its start was
 // not seen, or if long holds end together, as leases do in a deploy.
-func (g *Group) noteRelease(h *Hold) (conclusive bool) {
+func (g *Group) recordRelease(h *Hold) (conclusive bool) {
 	d := h.duration()
 	mayBeLease := h.Renewed || d >= MinStuck
 	withLast := h.End.Sub(g.LastConclusive).Abs() < d/2
@@ -69,13 +69,13 @@ func (g *Group) noteRelease(h *Hold) (conclusive bool) {
 		return false
 	}
 	g.LastConclusive = h.End
-	g.Election.noteHandover()
+	g.Election.countHandover()
 	return true
 }
 
-// noteExpiry reports whether a hold expired in a burst with the last ones, as the locks of a dead worker do.
+// recordExpiry reports whether a hold expired in a burst with the last ones, as the locks of a dead worker do.
 // Expiries that go on for longer than a burst are a steady stream, in which each one counts.
-func (g *Group) noteExpiry(h *Hold) (simultaneous bool) {
+func (g *Group) recordExpiry(h *Hold) (simultaneous bool) {
 	longest := g.longestBurst(h)
 	afterPause := h.End.Sub(g.LatestExpiry).Abs() >= longest
 	g.LatestExpiry = h.End

@@ -15,8 +15,8 @@ type hang struct {
 	connectedAt time.Time
 }
 
-// NoteHang takes a running hold that has been a problem while it was renewed on time.
-func (l *Log) NoteHang(key, tokenHash string, now time.Time) {
+// RecordHang takes a running hold that has been a problem while it was renewed on time.
+func (l *Log) RecordHang(key, tokenHash string, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	k := l.open(key)
@@ -26,7 +26,7 @@ func (l *Log) NoteHang(key, tokenHash string, now time.Time) {
 	k.hang.seen = now
 }
 
-// DropHang withdraws [Log.NoteHang], since the problem has ended or something else may have stopped the renewals.
+// DropHang withdraws [Log.RecordHang], since the problem has ended or something else may have stopped the renewals.
 // The hang of an earlier holder stays, or its expiry would become an alarm afterwards.
 func (l *Log) DropHang(key, tokenHash string) {
 	l.mu.Lock()
@@ -37,8 +37,8 @@ func (l *Log) DropHang(key, tokenHash string) {
 	}
 }
 
-// NoteHolderConnection takes whether the server lists a connection of a traced holder.
-func (l *Log) NoteHolderConnection(key, tokenHash string, isOpen bool, now time.Time) {
+// RecordHolderConnection takes whether the server lists a connection of a traced holder.
+func (l *Log) RecordHolderConnection(key, tokenHash string, isOpen bool, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	k := l.find(key)

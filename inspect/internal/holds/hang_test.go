@@ -21,7 +21,7 @@ func TestAHangExcusesOnlyTheExpiryOfItsOwnHold(t *testing.T) {
 		"the next holder's withdrawn": {start: -time.Minute, end: 10 * time.Second, dropped: "next", want: true},
 	} {
 		var l Log
-		l.NoteHang("k", "hung", seen)
+		l.RecordHang("k", "hung", seen)
 		l.DropHang("k", c.dropped)
 		h := Hold{TokenHash: "hung", Ending: Expired, Start: seen.Add(c.start), End: seen.Add(c.end), StartSeen: c.startSeen}
 		if got := l.EndsHang("k", h); got != c.want {

@@ -227,7 +227,7 @@ func TestWhichObservationsCallForANewVerdict(t *testing.T) {
 func TestAGroupIsUsedAsALockOnceItIsPublished(t *testing.T) {
 	var l Log
 	l.Groups(start)
-	l.Note("billing:1", UsedAsLock, start)
+	l.AddSign("billing:1", UsedAsLock, start)
 	l.Groups(start)
 	if same, other := l.UsedAsLock("billing:2"), l.UsedAsLock("billing:plans"); !same || other {
 		t.Errorf("a key of its group: %t, of another: %t", same, other)

@@ -22,8 +22,8 @@ func (l *Log) AwaitRelease(key, tokenHash string) time.Time {
 	return at
 }
 
-// NoteFailedRelease takes a release that did not find its token. It may come before polling has noticed the loss.
-func (l *Log) NoteFailedRelease(key, tokenHash string, at time.Time) {
+// RecordFailedRelease takes a release that did not find its token. It may come before polling has noticed the loss.
+func (l *Log) RecordFailedRelease(key, tokenHash string, at time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	name := holdName{key, tokenHash}

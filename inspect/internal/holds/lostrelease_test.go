@@ -21,7 +21,7 @@ func TestWhichFailedReleasesAreKept(t *testing.T) {
 		if c.awaited {
 			l.AwaitRelease(loggedKey, "A")
 		}
-		l.NoteFailedRelease(loggedKey, "A", second(5))
+		l.RecordFailedRelease(loggedKey, "A", second(5))
 		if l.AwaitRelease(loggedKey, "A").Equal(second(5)) != c.kept {
 			t.Errorf("%s: want %t", name, c.kept)
 		}

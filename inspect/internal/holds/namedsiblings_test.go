@@ -32,7 +32,7 @@ func TestNamedSiblingsNeedShortHoldsWithOneTTL(t *testing.T) {
 	} {
 		log := new(Log)
 		for _, r := range c.releases {
-			log.NoteSibling(c.prefix+r.word, r.held, r.ttl)
+			log.AddSibling(c.prefix+r.word, r.held, r.ttl)
 		}
 		got := log.SiblingTTL(c.prefix + "initech")
 		if got != c.want {
@@ -43,9 +43,9 @@ func TestNamedSiblingsNeedShortHoldsWithOneTTL(t *testing.T) {
 
 func TestOneBriefSiblingCountsUntilAnotherDiffers(t *testing.T) {
 	log := new(Log)
-	log.NoteSibling("claims:lock:acme", time.Second, time.Minute)
+	log.AddSibling("claims:lock:acme", time.Second, time.Minute)
 	before := log.BriefSiblingTTL("claims:lock:initech")
-	log.NoteSibling("claims:lock:all", LongWait, time.Minute)
+	log.AddSibling("claims:lock:all", LongWait, time.Minute)
 	after := log.BriefSiblingTTL("claims:lock:initech")
 	if before != time.Minute || after != 0 {
 		t.Errorf("%v, and %v after a long hold", before, after)
@@ -62,12 +62,12 @@ func TestWhichSiblingsCountOnAServerWithHundredsOfPrefixes(t *testing.T) {
 		"yet another kind of job runs": {"app:mail-acme", false},
 	} {
 		log := new(Log)
-		log.NoteSibling("app:push-acme", time.Second, time.Hour)
+		log.AddSibling("app:push-acme", time.Second, time.Hour)
 		for n := range 256 {
-			log.NoteSibling("app:"+wordFor(n)+"-acme", time.Second, time.Hour)
+			log.AddSibling("app:"+wordFor(n)+"-acme", time.Second, time.Hour)
 		}
 		log.Changes()
-		log.NoteSibling(c.key, time.Second, time.Hour)
+		log.AddSibling(c.key, time.Second, time.Hour)
 		_, patterns := log.Changes()
 		changed := len(patterns) > 0
 		if changed != c.changed {

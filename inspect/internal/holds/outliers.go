@@ -31,9 +31,9 @@ type baseline struct {
 	faded, limit time.Duration
 }
 
-// noteOutlier reports whether a released hold may have been stuck, by the limit from before the holds that ended
+// handleOutlier reports whether a released hold may have been stuck, by the limit from before the holds that ended
 // together with it. If so, it restores that limit.
-func (g *Group) noteOutlier(h *Hold, now time.Time) bool {
+func (g *Group) handleOutlier(h *Hold, now time.Time) bool {
 	g.updateBaseline(now)
 	if !g.isOutlier(h) {
 		return false

@@ -14,14 +14,14 @@ func (g *Group) HasUnprovenHistory() bool {
 
 // WithReported merges another machine's groups into this one's. Those that replace a group keep its limit as OwnLimit.
 func (gs Groups) WithReported(reported Groups, now time.Time) Groups {
-	noted := make(Groups, len(reported))
+	withOwnLimits := make(Groups, len(reported))
 	for i, g := range reported.unmasked(gs.patterns) {
-		noted[i] = new(*g)
-		noted[i].OwnLimit = 0
+		withOwnLimits[i] = new(*g)
+		withOwnLimits[i].OwnLimit = 0
 		own := gs.containing(g.Pattern)
 		if !own.HasUnprovenHistory() {
-			noted[i].OwnLimit = limit(own, now)
+			withOwnLimits[i].OwnLimit = limit(own, now)
 		}
 	}
-	return gs.Merged(noted)
+	return gs.Merged(withOwnLimits)
 }

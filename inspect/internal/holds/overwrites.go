@@ -16,7 +16,7 @@ type overwrites struct {
 	takenOver time.Time
 }
 
-func (k *keyLog) noteOverwrite(h Hold) {
+func (k *keyLog) addOverwrite(h Hold) {
 	const kept = 4
 	if k.overwrites == nil {
 		k.overwrites = new(overwrites)

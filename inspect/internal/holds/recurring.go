@@ -18,8 +18,8 @@ type recurringKey struct {
 	released   time.Time
 }
 
-// noteRelease takes a traced release that is already among the key's records.
-func (l *Log) noteRelease(key string, k *keyLog, at time.Time) {
+// updateRecurring takes a traced release that is already among the key's records.
+func (l *Log) updateRecurring(key string, k *keyLog, at time.Time) {
 	if k.tracedReleases() < 2 {
 		return
 	}

@@ -34,7 +34,7 @@ func (r *Running) judgeStated(g *Group, v *Verdict, now time.Time) {
 		v.LapsesAt = r.lapsesAt(r.provenLiveness(v.Holder, now), now)
 		v.Lapsed = !v.LapsesAt.IsZero() && !v.LapsesAt.After(now)
 	}
-	if r.Unsure {
+	if r.Uncertain {
 		return
 	}
 
@@ -63,7 +63,7 @@ func (r *Running) judgeStated(g *Group, v *Verdict, now time.Time) {
 
 // needsOperator reports whether missing renewals can raise an alarm.
 func (r *Running) needsOperator(v *Verdict) bool {
-	return !r.Shared && !r.Unsure && (!v.FreesItself || r.Alarmed)
+	return !r.Shared && !r.Uncertain && (!v.FreesItself || r.Alarmed)
 }
 
 // RecallLapse adds to a verdict that a stated leader had stopped renewing by a time, as another process saw.

@@ -95,7 +95,7 @@ func TestWhenAHoldIsStuck(t *testing.T) {
 		"such an age, and a newer TTL":   {nil, 90 * s, cachedAge(24*time.Hour - 80*s), ""},
 		"a closed connection alone":      {long, 2 * m, func(r *Running) { r.Connection = Closed }, ""},
 
-		"a key that may be data":                   {short, time.Hour, func(r *Running) { r.Unsure = true }, ""},
+		"a key that may be data":                   {short, time.Hour, func(r *Running) { r.Uncertain = true }, ""},
 		"duplicates of a queued job are dropped":   {nil, time.Hour, queued(Demand{Refused: 2}), ""},
 		"a worker polls for a job's lock":          {nil, time.Hour, queued(Demand{Polled: true}), "unrenewed"},
 		"ShedLock's key still has its full TTL":    {nil, time.Hour, shedLock(24*time.Hour, true), "unrenewed"},

@@ -8,7 +8,7 @@ func TestWhichKeysOfAScanAreInAGroupThatIsUsedAsLocks(t *testing.T) {
 		t.Error("a key is used as a lock before any trace")
 	}
 	for _, key := range []string{"billing:1", "nightly", "sync:1"} {
-		log.Note(key, UsedAsLock, start)
+		log.AddSign(key, UsedAsLock, start)
 	}
 	log.Groups(start)
 	prefixes := Prefixes([]string{"billing:*", "nightly", "sync:*"})

@@ -61,7 +61,7 @@ func (in *inspection) compose() draft {
 
 	p.Findings = in.history.WithFailovers(nodes.Findings(decisive, p.At))
 	in.shown = p.Locks
-	in.history.NoteQuarantine(&p.Snapshot)
+	in.history.UpdateQuarantine(&p.Snapshot)
 	in.history.ShowGroups(&p.Snapshot)
 	p.Statements = i.config.Statements
 	if in.purpose != forGet {
@@ -134,7 +134,7 @@ func (in *inspection) classify(p *draft, k *knownKey) judge.Ruling {
 	if !named && in.awaitsFirstReplies(k, ballots) {
 		in.mark(k)
 		p.Scan.Pending++
-		in.leaders.NotePending(k.key)
+		in.leaders.CountPending(k.key)
 		return judge.Ruling{}
 	}
 
@@ -159,7 +159,7 @@ func (in *inspection) classify(p *draft, k *knownKey) judge.Ruling {
 		return judge.Ruling{}
 	}
 	isNewlyFound := k.lock == nil && !named && r.Lock.State != judge.Expired
-	if isNewlyFound && r.Lock.Sure() && in.searches() {
+	if isNewlyFound && r.Lock.IsCertain() && in.searches() {
 		in.follow(k.key)
 	}
 

@@ -114,7 +114,7 @@ func TestWhichOldKeysSeemToBeRecords(t *testing.T) {
 			s.reading = text(c.value)
 		}
 		if c.isTraced {
-			s.history.Holds.NoteSample()
+			s.history.Holds.MarkSampled()
 		}
 		key := s.set(c.format, c.count, c.ttl)[0]
 		s.poll(5)
@@ -151,8 +151,8 @@ func TestAVerdictOnRecordsFollowsTheirGroup(t *testing.T) {
 	want("after an early return", inLastDay, true)
 
 	loan := lock(t, s.last, inLastDay)
-	refused := loan.WithHeard(judge.Heard{At: s.now, FailedAttempts: 1})
-	if !refused.Sure() || refused.SeemsRecord() {
+	refused := loan.WithTraceResult(judge.TraceResult{At: s.now, FailedAttempts: 1})
+	if !refused.IsCertain() || refused.SeemsRecord() {
 		t.Errorf("after a refused attempt it has the flags %v", refused.Flags)
 	}
 }

@@ -59,7 +59,7 @@ func (d doubt) hasLasted(ballots judge.Ballots) bool {
 // recordDoubt remembers the votes of a key on which the nodes disagree, for the next polls of a Watch.
 func (in *inspection) recordDoubt(k *knownKey, ballots judge.Ballots) {
 	if in.purpose == forWatch {
-		k.track.NoteQuorum(ballots, in.inspector.quorum)
+		k.track.RecordQuorum(ballots, in.inspector.quorum)
 		in.doubts[k] = in.doubts[k].with(ballots, ballots.Leading(in.inspector.quorum))
 	}
 }
@@ -85,7 +85,7 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 		if !isNeeded || !m.isReplying(now) || !d.awaits(m, ballots[n]) {
 			continue
 		}
-		k.track.NoteTokens(ballots, in.inspector.quorum)
+		k.track.RecordTokens(ballots, in.inspector.quorum)
 		if d.changes >= mostChanges {
 			break
 		}
@@ -122,7 +122,7 @@ func (in *inspection) keepVerdict(p *draft, k *knownKey) judge.Ruling {
 		// After the first scan such a key has only just been written, which is usual on a healthy system.
 		if p.Scan.Passes <= 1 {
 			p.Scan.Pending++
-			in.leaders.NotePending(k.key)
+			in.leaders.CountPending(k.key)
 		}
 		return judge.Ruling{Disputed: true}
 	}

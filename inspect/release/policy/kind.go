@@ -35,9 +35,9 @@ func kindOf(l *inspect.Lock, token string) kind {
 		return unknownHash
 	case part != nil, l.PerNodeCopy(token) != nil:
 		return otherCollection
-	case !l.SureWithoutGlob() && (InLockPrefix(l) || isBareLock(l, token)):
+	case !l.IsCertainWithoutGlob() && (InLockPrefix(l) || isBareLock(l, token)):
 		return lockByName
-	case !l.SureWithoutGlob():
+	case !l.IsCertainWithoutGlob():
 		return dataOutside
 	case !InLockPrefix(l) && mayBeCredential(l):
 		return credentialOutside
@@ -90,7 +90,7 @@ func InLockPrefix(l *inspect.Lock) bool {
 // MayBePrivate reports whether a key's value may be the application's data or a secret, and not a library's token.
 func MayBePrivate(l *inspect.Lock) bool {
 	isPlain := l.OnRedis() && (l.Type == "string" || l.Library == dialect.Unknown)
-	return isPlain && !l.SureWithoutGlob() || hasSecretName(l)
+	return isPlain && !l.IsCertainWithoutGlob() || hasSecretName(l)
 }
 
 // isBareLock reports a string such as import_lock = 1, or a token under a name that the application has chosen.
@@ -116,7 +116,7 @@ var uniqueJobKey = sync.OnceValue(func() *regexp.Regexp {
 // mayLockJob is for a name without a lock word.
 func mayLockJob(l *inspect.Lock) bool {
 	var unscoped dialect.Libraries
-	return unscoped.MayNameJob(l.ID.Key) && (l.Sure() || mayBeLockUnscoped(l))
+	return unscoped.MayNameJob(l.ID.Key) && (l.IsCertain() || mayBeLockUnscoped(l))
 }
 
 // mayBeLockUnscoped classifies a key without the user's prefix, globs and statements, under which any data is a

@@ -50,8 +50,8 @@ var (
 	scripts   []func() (hash, source string)
 )
 
-// NoteScript records a script of the lock core. Only Scripts calls load.
-func NoteScript(load func() (hash, source string)) {
+// RegisterScript records a script of the lock core. Only Scripts calls load.
+func RegisterScript(load func() (hash, source string)) {
 	scriptsMu.Lock()
 	defer scriptsMu.Unlock()
 	scripts = append(scripts, load)

@@ -53,7 +53,7 @@ func Addr(number int) string { return net.JoinHostPort(Host, strconv.Itoa(number
 type Port struct {
 	Number int
 	mark   io.Closer
-	forget func() // undoes NoteFirstServer; may be nil
+	forget func() // undoes RegisterFirstServer; may be nil
 }
 
 // Reserve finds a port that nothing uses. A node that is down does not
@@ -70,21 +70,21 @@ func Reserve() (*Port, error) {
 			last = err
 			continue
 		}
-		probe, err := net.Listen("tcp4", addr)
+		listener, err := net.Listen("tcp4", addr)
 		if err != nil {
 			mark.Close()
 			last = err
 			continue
 		}
-		CloseListener(probe)
+		CloseListener(listener)
 		return &Port{Number: number, mark: mark}, nil
 	}
 	return nil, fmt.Errorf("no free port between %d and %d on %s: %w", firstPort, lastPort, Host, last)
 }
 
-// NoteFirstServer tells this program's Lockers that a process is the first server on the port. It has lost
+// RegisterFirstServer tells this program's Lockers that a process is the first server on the port. It has lost
 // no locks, so they do not wait for the holders of an earlier one. Call it before the port is shared.
-func (p *Port) NoteFirstServer(pid int) { p.forget = rig.AddFirstServer(p.Number, pid) }
+func (p *Port) RegisterFirstServer(pid int) { p.forget = rig.AddFirstServer(p.Number, pid) }
 
 // Release gives the port back. It may be called more than once.
 func (p *Port) Release() {

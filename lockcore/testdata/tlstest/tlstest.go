@@ -111,7 +111,7 @@ func (p *Proxy) Probes() int {
 	return p.probes
 }
 
-func (p *Proxy) noteFirstPacket(first []byte, accepted time.Time) {
+func (p *Proxy) countFirstPacket(first []byte, accepted time.Time) {
 	const shortestHandshake = 100
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -158,7 +158,7 @@ func (p *Proxy) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	accepted := time.Now()
 	p.locked(func() { p.open++ })
 	go func() {
-		carry(far, near, c.RoundTrip/2, func(first []byte) { p.noteFirstPacket(first, accepted) }, func() {}, end)
+		carry(far, near, c.RoundTrip/2, func(first []byte) { p.countFirstPacket(first, accepted) }, func() {}, end)
 		p.locked(func() { p.open-- })
 	}()
 	go carry(near, far, c.RoundTrip/2, func([]byte) {}, func() { p.awaitStall(life, accepted) }, func() {})

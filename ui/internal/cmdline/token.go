@@ -19,5 +19,5 @@ func printedToken(l *inspect.Lock, token string) string {
 // isShownByScan reports whether a scan without globs shows a token. A release reads its key unmasked.
 func isShownByScan(l *inspect.Lock, token string) bool {
 	format := dialect.Decoded{Library: l.Library, Candidates: l.Candidates, Confidence: l.Confidence}
-	return l.SureWithoutGlob() && new(dialect.Libraries).Shows(dialect.Text(l.ID.Key, token), format)
+	return l.IsCertainWithoutGlob() && new(dialect.Libraries).Shows(dialect.Text(l.ID.Key, token), format)
 }

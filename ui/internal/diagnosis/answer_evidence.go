@@ -54,7 +54,7 @@ func (c explainedLock) evidence() []Fact {
 		return append(c.tokenFacts(), waiting, expires)
 	case l.State == inspect.Expired:
 		return []Fact{cause, {AboutUsed, c.use()}, usually, {AboutVotes, c.leftover()}}
-	case !l.Sure() && !c.Suspect():
+	case !l.IsCertain() && !c.Suspect():
 		held.Text = onlyIf(words.ShowsSign(l, c.now), held.Text)
 		return []Fact{held, waiting, expires}
 	case isLost:
@@ -138,7 +138,7 @@ func (c explainedLock) use() text.Safe {
 		}
 	}
 
-	traced := cmp.Or(l.Heard, new(inspect.Heard))
+	traced := cmp.Or(l.TraceResult, new(inspect.TraceResult))
 	waits := c.Run.Samples[l.ID.Key].Wait
 	if traced.Acquisitions > 1 || traced.Acquisitions > 0 && ended > 0 {
 		acquisitions := words.Plural(traced.Acquisitions, "acquisition", "acquisitions") + " in " + text.Brief(traced.For)
@@ -151,7 +151,7 @@ func (c explainedLock) use() text.Safe {
 // traceAge is a suffix such as " (traced 2m ago)". It is "" if the trace is running or has just ended.
 func (c explainedLock) traceAge() text.Safe {
 	const recent = 10 * time.Second
-	at := cmp.Or(c.Lock.Heard, new(inspect.Heard)).At
+	at := cmp.Or(c.Lock.TraceResult, new(inspect.TraceResult)).At
 	// A lock can keep its traced waits for longer than its traced counts, so the latest of both counts.
 	for _, w := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Waits {
 		if w.Last.After(at) {
@@ -170,8 +170,8 @@ func (c explainedLock) waiting() text.Safe {
 	var period text.Safe = " during this hold"
 	starved := c.refusedWhileStarving()
 	d.Refused = max(d.Refused, starved)
-	if starved > 0 || l.Heard != nil && l.Heard.Acquisitions == 0 {
-		period = " in " + text.Brief(max(time.Second, l.Heard.For))
+	if starved > 0 || l.TraceResult != nil && l.TraceResult.Acquisitions == 0 {
+		period = " in " + text.Brief(max(time.Second, l.TraceResult.For))
 	}
 	refused := onlyIf(d.Refused > 0, words.Refused(d.Refused)+period)
 	switch hosts := c.waitingHosts(); {
@@ -191,15 +191,15 @@ func (c explainedLock) waiting() text.Safe {
 		return "likely (the key is being polled)"
 	case c.refusedInRun() > 0:
 		return "none at present; " + words.Refused(c.refusedInRun()) + " earlier"
-	case c.Run.Traced == 0 && l.Heard != nil && l.Heard.FailedAttempts > 0: // the view's trace spans earlier holds
+	case c.Run.Traced == 0 && l.TraceResult != nil && l.TraceResult.FailedAttempts > 0: // the view's trace spans earlier holds
 		if c.traceAge() != "" {
 			return "none at the end of the trace" + c.traceAge()
 		}
 		return "none at present"
 	case c.Run.isOutsideTrace(l):
 		return "unknown: the traced node does not store this lock"
-	case l.Heard != nil || c.Run.Traced > 0:
-		traced := text.Brief(cmp.Or(c.Run.Traced, cmp.Or(l.Heard, new(inspect.Heard)).For)) + c.traceAge()
+	case l.TraceResult != nil || c.Run.Traced > 0:
+		traced := text.Brief(cmp.Or(c.Run.Traced, cmp.Or(l.TraceResult, new(inspect.TraceResult)).For)) + c.traceAge()
 		if c.missesPollingHosts() {
 			return "no attempt seen in " + traced + "; give the whole key to see clients that only poll it"
 		}

@@ -203,7 +203,7 @@ func (c explainedLock) withoutProblem() text.Safe {
 		return outlastsSimilar
 	case l.Companion == nil && c.mayBeLock() && !isFree:
 		return words.Join(". It ", "is a "+words.PossibleLock, c.countsOfPossibleLock())
-	case l.Companion != nil || !l.Sure() && !isFree:
+	case l.Companion != nil || !l.IsCertain() && !isFree:
 		return "does not look like a lock, by its value and TTL"
 	case l.Muted:
 		return "is muted, so its unconfirmed alarms are not shown"
@@ -249,9 +249,9 @@ func (c explainedLock) suspicion() text.Safe {
 		return "is not being renewed, and " + c.holderUnseen()
 	case c.OutlastsSimilar && c.Holder.Renews():
 		return outlastsSimilar + ". Its holder renews it, and may be hung, busy or a leader"
-	case c.OutlastsSimilar && c.Lock.Sure():
+	case c.OutlastsSimilar && c.Lock.IsCertain():
 		return outlastsSimilar
-	case !c.Lock.Sure():
+	case !c.Lock.IsCertain():
 		return "is a " + words.PossibleLock + ", and clients try to acquire it"
 	case !c.Demand.Certain():
 		return "is held, and " + c.holderUnseen()
@@ -297,7 +297,7 @@ func (c explainedLock) undecided() text.Safe {
 	l := c.Lock
 	isUnseen := c.Unseen.Has(inspect.UnseenWaiters) && c.Run.Traced == 0
 	switch {
-	case l.Hot() && l.Heard == nil:
+	case l.Hot() && l.TraceResult == nil:
 		return "changes holders quickly. Wait times are unknown without MONITOR"
 	case l.State == inspect.Expired && c.lastHoldExpired():
 		return c.expiredVerdict()

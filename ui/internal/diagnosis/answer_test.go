@@ -229,7 +229,7 @@ var answerCases = []struct {
 	{
 		name:       "hosts that were refused during earlier holds",
 		assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: inspect.Demand{Waiters: 2, Hosts: 3}, Age: young},
-		change:     func(l *inspect.Lock) { l.Heard = &inspect.Heard{Acquisitions: 4} },
+		change:     func(l *inspect.Lock) { l.TraceResult = &inspect.TraceResult{Acquisitions: 4} },
 		sentence:   "changes hands, but clients keep queueing for it. It blocks 2 clients.", kinds: []StepKind{StepFix, StepTrace},
 	},
 	{
@@ -368,7 +368,7 @@ func TestEvidence(t *testing.T) {
 	l := s.Add("lock:a", assessment{
 		Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: wanted, Usual: usual, Age: longAgo,
 	})
-	l.Heard = &inspect.Heard{For: 14 * time.Second}
+	l.TraceResult = &inspect.TraceResult{For: 14 * time.Second}
 	l.Traced = &inspect.Traced{Waits: []inspect.TracedWait{{Addr: "10.0.0.2:1"}, {Addr: "10.0.0.1:1"}, {Addr: "10.0.0.2:2"}}}
 	survey := surveyOf(s, 14*time.Second, asking("lock:a"), func(r *Run) {
 		r.Samples = map[string]who.Lock{"lock:a": {Waiters: []who.Waiter{{Client: who.Client{Connected: now.Add(-10 * time.Minute)}}}}}

@@ -71,13 +71,13 @@ func (r Run) hasOnlyEmptyCalls() bool {
 	return len(r.Commands) > 0 && !slices.ContainsFunc(r.Commands, isOther)
 }
 
-// NoteMissing adds what a Get has learnt about a missing key, and polling has not: its other databases and its queue.
-func (s *Survey) NoteMissing(read inspect.Snapshot) {
+// RecordMissing adds what a Get has learnt about a missing key, and polling has not: its other databases and its queue.
+func (s *Survey) RecordMissing(read inspect.Snapshot) {
 	if slices.ContainsFunc(read.Target.Databases, s.hasNamedKey) { // otherwise keep polling's counts of locks
 		s.Target.Databases = read.Target.Databases
 		s.dropPairedDatabase()
 	}
-	s.NoteQueue(read)
+	s.RecordQueue(read)
 	for _, l := range read.Locks {
 		if l.Companion != nil { // polling lists a queue without its lock only after some seconds
 			s.Asked.Lock = l

@@ -20,9 +20,9 @@ func (s *Survey) IsTriedButFree() bool {
 	return c.Lock.OnRedis() && c.Lock.Companion == nil && !s.wasHeld(c.Lock)
 }
 
-// NoteQueue records whether the named lock is reserved. It takes the result of a Get, since polling does not read the
+// RecordQueue records whether the named lock is reserved. It takes the result of a Get, since polling does not read the
 // queue of a free lock.
-func (s *Survey) NoteQueue(read inspect.Snapshot) {
+func (s *Survey) RecordQueue(read inspect.Snapshot) {
 	for _, l := range read.Locks {
 		if reservationOf(l) != nil {
 			s.Reserved = l

@@ -48,7 +48,7 @@ func TestAFairLockIsReservedOnlyIfATraceHasSeenNoHolder(t *testing.T) {
 			queued.Waiters = evidence.Known(4)
 			queued.Findings = []inspect.Finding{{ID: evidence.FindingReserved, Text: "Only web-1 can acquire it."}}
 			if s.IsMissing() || s.IsTriedButFree() {
-				s.NoteQueue(inspect.Snapshot{Locks: []*inspect.Lock{&queued}})
+				s.RecordQueue(inspect.Snapshot{Locks: []*inspect.Lock{&queued}})
 			}
 			wantIn(t, fmt.Sprint(s.writer().Explain(*s.Asked)), c.want...)
 		})

@@ -21,7 +21,7 @@ func (c Case) mayBeOnlyObserved() bool {
 // that only checks the key with GET remains possible.
 func (w Writer) seemsOnlyRead(c Case) bool {
 	const enough = 3 * time.Second // the accesses come at least once a second
-	traced := c.Lock.Heard
+	traced := c.Lock.TraceResult
 	wasTried := traced != nil && traced.FailedAttempts > 0
 	if !c.mayBeOnlyObserved() || wasTried || w.hasPollingHosts(c) {
 		return false

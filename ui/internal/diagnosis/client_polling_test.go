@@ -25,8 +25,8 @@ func sending(counts string) func(*Run) {
 }
 
 func traceHolder(l *inspect.Lock, addr string) {
-	holder := inspect.HeardClient{Addr: addr, Token: diagnosistest.Token, Certain: true}
-	l.Heard = &inspect.Heard{At: now, For: 14 * time.Second, Holders: []inspect.HeardClient{holder}}
+	holder := inspect.TracedClient{Addr: addr, Token: diagnosistest.Token, Certain: true}
+	l.TraceResult = &inspect.TraceResult{At: now, For: 14 * time.Second, Holders: []inspect.TracedClient{holder}}
 }
 
 func TestHostsThatPollArePossibleWaiters(t *testing.T) {

@@ -27,7 +27,7 @@ func (c explainedLock) retryingHolder() (holder who.Waiter, found bool) {
 func (c explainedLock) holderRetries() bool {
 	_, found := c.retryingHolder()
 	isSuspect := c.Class() == Suspect && !c.mayOverlap()
-	return found && c.Lock.Sure() && (c.isStuck() || isSuspect)
+	return found && c.Lock.IsCertain() && (c.isStuck() || isSuspect)
 }
 
 func (c explainedLock) holderRetriesSentence() text.Safe {

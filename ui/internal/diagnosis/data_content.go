@@ -232,7 +232,7 @@ func (c Case) hasUnknownFormat(isPicked bool) bool {
 	case c.contentHelps() && !c.Holder.Alive() && !c.changesHands(): // its answer ends in a release
 		return true
 	}
-	return !l.Sure() || l.Library == dialect.Unknown && !c.hasRelease()
+	return !l.IsCertain() || l.Library == dialect.Unknown && !c.hasRelease()
 }
 
 func (c Case) hasRelease() bool {
@@ -245,7 +245,7 @@ func (c Case) hasRelease() bool {
 // suggests a lock.
 func (c Case) looksLikeData() bool {
 	nothingSuggestsLock := !c.Suspect() && !c.mayBeLock()
-	return !c.Lock.Sure() && (nothingSuggestsLock || dialect.NamedLikeData(c.Lock.ID.Key))
+	return !c.Lock.IsCertain() && (nothingSuggestsLock || dialect.NamedLikeData(c.Lock.ID.Key))
 }
 
 // withStored adds the key's content to its ordinary answer. It replaces the verdict and the steps if the key may be

@@ -47,7 +47,7 @@ func (s *Survey) isOnlyRead(c Case) bool {
 func (c Case) hasOnlyLockWord() bool {
 	l := c.Lock
 	isStoredKey := l.State != inspect.Expired && l.Companion == nil
-	if !isStoredKey || l.Sure() || l.Muted {
+	if !isStoredKey || l.IsCertain() || l.Muted {
 		return false
 	}
 	ends := c.Conclusion == inspect.SeemsHealthy || c.Conclusion == inspect.SeemsMeantToExpire

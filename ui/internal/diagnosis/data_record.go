@@ -32,8 +32,8 @@ func (w Writer) isOnlyRead(c Case) bool {
 		return false
 	}
 	traced := w.Run.Traced
-	if l.Heard != nil && l.Heard.Continuous {
-		traced = max(traced, l.Heard.For)
+	if l.TraceResult != nil && l.TraceResult.Continuous {
+		traced = max(traced, l.TraceResult.For)
 	}
 	return wasAccessedWithin(l, traced)
 }

@@ -37,7 +37,7 @@ func (c explainedLock) hasRefused() bool {
 // hasFormOfLock reports whether a key that is listed as a lock has a library's format, or names its holder's process.
 func (c Case) hasFormOfLock() bool {
 	holder, _ := c.Lock.Holder()
-	passesForLock := c.Lock.Sure() || c.Lock.Isolated()
+	passesForLock := c.Lock.IsCertain() || c.Lock.Isolated()
 	return passesForLock && (c.Lock.Confidence != dialect.Possible || holder.PID != 0)
 }
 
@@ -51,7 +51,7 @@ func (c explainedLock) isTried() bool {
 
 // isLikeUsedLocks reports whether clients were seen to acquire and release keys with similar names.
 func (c Case) isLikeUsedLocks() bool {
-	return c.OutlastsSimilar || c.LacksTTL || c.Lock.Sure() && c.Usual.Released > 0
+	return c.OutlastsSimilar || c.LacksTTL || c.Lock.IsCertain() && c.Usual.Released > 0
 }
 
 // suggestsLock reports whether an entry has a lock word, or is a random token under a name that is no secret's.

@@ -35,7 +35,7 @@ func TestNoUseByClientsRemovesTheWarningOfData(t *testing.T) {
 			l.Flags = possibleLock
 			l.Owners[0].Token = c.value
 			l.Copies[0].Token = c.value
-			*l = *l.WithHeard(inspect.Heard{Waiters: []inspect.HeardClient{{Certain: true, Count: 1}}}).WithTokenCheck()
+			*l = *l.WithTraceResult(inspect.TraceResult{Waiters: []inspect.TracedClient{{Certain: true, Count: 1}}}).WithTokenCheck()
 
 			all := surveyOf(s, 14*time.Second)
 			wantIn(t, flat(all.writer().Explain(*all.Problems[0]).Steps...), c.inOverview)
@@ -56,7 +56,7 @@ func TestAnOverviewReadsOnlyAHarmlessValueOfItsBlockingLock(t *testing.T) {
 		l.Expiry = inspect.Expiry{Never: true}
 		l.Owners[0].Token = value
 		l.Copies[0].Token = value
-		*l = *l.WithHeard(inspect.Heard{Waiters: []inspect.HeardClient{{Certain: true, Count: 1}}})
+		*l = *l.WithTraceResult(inspect.TraceResult{Waiters: []inspect.TracedClient{{Certain: true, Count: 1}}})
 
 		wasRead := false
 		failToRead := func(dialect.RawRequest) *inspect.Lock {

@@ -28,7 +28,7 @@ func TestAMissingNameRefersToTheOtherDatabases(t *testing.T) {
 			s := surveyOf(scene, 14*time.Second, asking("order:4"), func(r *Run) { r.NamesDatabase = c.namesDatabase })
 			var read inspect.Snapshot
 			read.Target.Databases = []inspect.Database{{Number: 1, Found: c.found}, {Number: 3}}
-			s.NoteMissing(read)
+			s.RecordMissing(read)
 
 			wantIn(t, fmt.Sprint(s.Gaps(s.writer())), c.want...)
 			if s.IsComplete() != c.isComplete {

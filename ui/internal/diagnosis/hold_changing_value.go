@@ -17,7 +17,7 @@ import (
 
 // IsOnlyRewritten reports whether a lock's value changes with no sign of a release.
 func (w Writer) IsOnlyRewritten(c Case) bool {
-	return c.Lock.Sure() && w.isRewritten(c) || w.isUntracedCount(c)
+	return c.Lock.IsCertain() && w.isRewritten(c) || w.isUntracedCount(c)
 }
 
 // isRewritten reports whether a trace shows that the value changes without a release. The key may be data too.
@@ -46,7 +46,7 @@ func (w Writer) isOverwritten(c Case) bool {
 	mayDelete := func(sent trace.CommandCount) bool { return mayEndHold(sent) && !isStore(sent) }
 	isOnlyStored := slices.ContainsFunc(commands, isStore) && !slices.ContainsFunc(commands, mayDelete)
 	// Several traced acquisitions show releases too, such as those that SET the value 0.
-	changesHands := c.Lock.Heard != nil && c.Lock.Heard.Acquisitions > 1
+	changesHands := c.Lock.TraceResult != nil && c.Lock.TraceResult.Acquisitions > 1
 	if !isOnlyStored || changesHands || c.wasFree() || c.anyHoldExpired() {
 		return false
 	}
@@ -94,7 +94,7 @@ func (c Case) seemsIncremented() bool {
 }
 
 func (c Case) wasAcquired() bool {
-	return c.Lock.WasTaken() || c.Lock.Heard != nil && c.Lock.Heard.Acquisitions > 0
+	return c.Lock.WasTaken() || c.Lock.TraceResult != nil && c.Lock.TraceResult.Acquisitions > 0
 }
 
 func (c Case) valueChanged() bool { return c.Lock.Hot() || c.hasEvent(inspect.HandedOver) }
@@ -198,7 +198,7 @@ const checkRefusedClients = "If work is stuck, check in the code whether refused
 // isUntracedCount reports whether a lock seems to change hands only because its count changes.
 func (w Writer) isUntracedCount(c Case) bool {
 	l := c.Lock
-	if !l.OnRedis() || !l.Sure() || !w.lacksCommands() {
+	if !l.OnRedis() || !l.IsCertain() || !w.lacksCommands() {
 		return false
 	}
 	seemsBusy := c.Conclusion == inspect.SeemsHealthy || c.Conclusion == inspect.SeemsUndecided && l.Hot()

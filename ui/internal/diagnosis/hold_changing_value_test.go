@@ -77,7 +77,7 @@ func TestAChangingNumberThatIsFoundByNameIsNotCalledHealthy(t *testing.T) {
 				l := s.Locks[1]
 				l.Owners[0].Token = c.value
 				l.History = []inspect.Event{{Kind: inspect.HandedOver}}
-				l.Heard = &inspect.Heard{At: now, Acquisitions: c.acquisitions}
+				l.TraceResult = &inspect.TraceResult{At: now, Acquisitions: c.acquisitions}
 			})
 			wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), c.want...)
 		})

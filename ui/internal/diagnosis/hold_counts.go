@@ -79,12 +79,12 @@ func (c explainedLock) countsOfPossibleLock() text.Safe {
 // time after a hold.
 func (c explainedLock) tracedCounts() (counts tracedCounts, isTraced bool) {
 	sample := c.Run.Samples[c.Lock.ID.Key]
-	ofLock := c.Lock.Heard
+	ofLock := c.Lock.TraceResult
 	switch {
 	case c.Run.isOutsideTrace(c.Lock):
 		return counts, false
-	case sample.Heard > 0:
-		return tracedCounts{sample.Acquisitions, sample.FailedAttempts, sample.Heard}, true
+	case sample.TracedFor > 0:
+		return tracedCounts{sample.Acquisitions, sample.FailedAttempts, sample.TracedFor}, true
 	case ofLock != nil:
 		return tracedCounts{ofLock.Acquisitions, ofLock.FailedAttempts, ofLock.For}, true
 	}

@@ -27,20 +27,20 @@ func TestALockWhoseHoldsEndGetsItsOwnCounts(t *testing.T) {
 		want   string
 	}{
 		"refusals": {
-			sample: who.Lock{Heard: run, Acquisitions: 36, FailedAttempts: 204},
+			sample: who.Lock{TracedFor: run, Acquisitions: 36, FailedAttempts: 204},
 			want:   "changed hands 36 times in 14s; 204 attempts were refused.",
 		},
-		"no refusal": {sample: who.Lock{Heard: run, Acquisitions: 1}, want: "changed hands once in 14s; no refused attempt was seen."},
+		"no refusal": {sample: who.Lock{TracedFor: run, Acquisitions: 1}, want: "changed hands once in 14s; no refused attempt was seen."},
 		"only its group": {
-			sample: who.Lock{Heard: run, FailedAttempts: 1},
+			sample: who.Lock{TracedFor: run, FailedAttempts: 1},
 			want:   "is held, and no new hold was seen in 14s; 1 attempt was refused.",
 		},
 		"a short trace": {
-			sample: who.Lock{Heard: 2 * time.Second, Acquisitions: 5, FailedAttempts: 9},
+			sample: who.Lock{TracedFor: 2 * time.Second, Acquisitions: 5, FailedAttempts: 9},
 			want:   "changed hands 5 times in 2.0s; 9 attempts were refused, but clients were traced for only 2.0s of 14s.",
 		},
 		"a value that the trace saw no client acquire": {
-			sample: who.Lock{Heard: run}, events: []inspect.Event{newToken},
+			sample: who.Lock{TracedFor: run}, events: []inspect.Event{newToken},
 			want: "is held, and no new hold was seen in 14s; no refused attempt was seen.",
 		},
 		"no trace":    {events: []inspect.Event{taken, newToken}, want: "changed hands at least 2 times in 14s" + unknown},
@@ -54,7 +54,7 @@ func TestALockWhoseHoldsEndGetsItsOwnCounts(t *testing.T) {
 			s := diagnosistest.New()
 			s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young}).History = c.events
 			survey := surveyOf(s, run, asking("lock:a"), func(r *Run) {
-				r.Traced = c.sample.Heard
+				r.Traced = c.sample.TracedFor
 				r.Samples = map[string]who.Lock{"lock:a": c.sample}
 			})
 			wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "lock:a "+c.want)
@@ -70,7 +70,7 @@ func TestAPossibleLockGetsCountsOnceItIsAcquiredAgain(t *testing.T) {
 		s := diagnosistest.New()
 		s.Add("lock:a", assessment{Age: young}).Flags = []inspect.Flag{inspect.Perhaps}
 		survey := surveyOf(s, 14*time.Second, asking("lock:a"), func(r *Run) {
-			r.Samples = map[string]who.Lock{"lock:a": {Heard: r.Traced, Acquisitions: acquisitions}}
+			r.Samples = map[string]who.Lock{"lock:a": {TracedFor: r.Traced, Acquisitions: acquisitions}}
 		})
 		wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), want)
 	}
@@ -83,7 +83,7 @@ func TestOverwrittenHoldsAreCountedAsSuch(t *testing.T) {
 	l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{overwritten, overwritten}}
 	survey := surveyOf(s, 14*time.Second, asking("lock:a"), func(r *Run) {
 		r.Traced = 14 * time.Second
-		r.Samples = map[string]who.Lock{"lock:a": {Heard: r.Traced, Acquisitions: 6}}
+		r.Samples = map[string]who.Lock{"lock:a": {TracedFor: r.Traced, Acquisitions: 6}}
 	})
 	answer := survey.writer().Explain(*survey.Asked)
 	wantIn(t, string(answer.Sentence), "changed hands 6 times in 14s, but at least 2 holds were overwritten before a release")
@@ -105,7 +105,7 @@ func TestOnlyALockWithAKnownHoldIsSaidToBeAcquired(t *testing.T) {
 		"a last owner":      {change: func(l *inspect.Lock) { l.Owners = []inspect.Owner{{Token: "a"}} }, hasHold: true},
 		"an acquisition":    {change: func(*inspect.Lock) {}, acquisitions: 1, hasHold: true},
 		"an early release":  {change: func(l *inspect.Lock) { l.History = []inspect.Event{{Kind: inspect.Released}} }, hasHold: true},
-		"a recent acquirer": {change: func(l *inspect.Lock) { l.Heard = &inspect.Heard{Acquisitions: 1} }, hasHold: true},
+		"a recent acquirer": {change: func(l *inspect.Lock) { l.TraceResult = &inspect.TraceResult{Acquisitions: 1} }, hasHold: true},
 		"an early traced hold": {
 			change: func(l *inspect.Lock) {
 				l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{{Ending: trace.Released}}}

@@ -64,7 +64,7 @@ func (c explainedLock) followsExpiry() bool {
 	beganInRun := !c.Run.Began.IsZero() && c.Age.Earliest.After(c.Run.Began)
 	hasNewHolder := l.State == inspect.Held && (c.changesHands() || beganInRun)
 	wasWanted := l.State == inspect.Expired && c.refusedInRun() > 0
-	hasNoVerdict := c.Conclusion == inspect.SeemsUndecided && l.Sure() && !l.Muted && !c.looksLikeData()
+	hasNoVerdict := c.Conclusion == inspect.SeemsUndecided && l.IsCertain() && !l.Muted && !c.looksLikeData()
 	return c.Conclusion == inspect.SeemsHealthy || hasNoVerdict && (hasNewHolder || wasWanted)
 }
 
@@ -147,7 +147,7 @@ func (s *Survey) hadBlockingHold(c Case) bool {
 	l := c.Lock
 	sampled := s.Samples[l.ID.Key]
 	isExpected := l.Muted || l.Habits.Lingers || c.Conclusion == inspect.SeemsMeantToExpire
-	if isExpected || !l.Sure() || sampled.Group.ExpiresByDesign(true) {
+	if isExpected || !l.IsCertain() || sampled.Group.ExpiresByDesign(true) {
 		return false
 	}
 	return slices.ContainsFunc(sampled.Holds, func(h trace.Hold) bool {

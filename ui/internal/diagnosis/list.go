@@ -251,7 +251,7 @@ func (w Writer) demandCell(c Case) text.Safe {
 	starved := c.refusedWhileStarving()
 	switch {
 	case starved > 0:
-		return text.Count(starved) + " in " + text.Brief(c.Lock.Heard.For)
+		return text.Count(starved) + " in " + text.Brief(c.Lock.TraceResult.For)
 	case d.Refused > 0:
 		return text.Count(d.Refused) + onlyIf(d.Hosts > 0, " on "+words.Plural(d.Hosts, "host", "hosts"))
 	case d.Waiters > 0:

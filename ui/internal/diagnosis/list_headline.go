@@ -121,7 +121,7 @@ func (s *Survey) suspectsOnlyLeaders() bool { return s.suspectsOnly(Case.isPlain
 // hasOnlyUnlikelySuspects reports whether each suspect is a leader, or a possible lock that is listed only because it
 // stays.
 func (s *Survey) hasOnlyUnlikelySuspects() bool {
-	return s.suspectsOnly(func(c Case) bool { return c.isPlainLeader() || c.isQuiet() && !c.Lock.Sure() && !c.isUnusual() })
+	return s.suspectsOnly(func(c Case) bool { return c.isPlainLeader() || c.isQuiet() && !c.Lock.IsCertain() && !c.isUnusual() })
 }
 
 func (s *Survey) suspectsOnly(meets func(Case) bool) bool {

@@ -30,7 +30,7 @@ const (
 
 // Note says in a few words why a lock is a suspect. It is "" for any other lock.
 func (c Case) Note() text.Safe {
-	neverExpires := c.Lock.Sure() && c.Lock.OnRedis() && c.Lock.Expiry.Never
+	neverExpires := c.Lock.IsCertain() && c.Lock.OnRedis() && c.Lock.Expiry.Never
 	switch {
 	case c.Suspicion == NoSuspicion:
 		return ""
@@ -60,7 +60,7 @@ func (c Case) Note() text.Safe {
 		return NoteLeader
 	case !c.isQuiet():
 		return noteWaiters
-	case !c.Lock.Sure():
+	case !c.Lock.IsCertain():
 		return words.PossibleLock
 	}
 	return noteHeld

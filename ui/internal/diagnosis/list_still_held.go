@@ -30,7 +30,7 @@ func (s *Survey) staysHeld(c Case) bool {
 
 // hasPossibleLocks reports whether some key stays that may be data or a lock, and is no suspect.
 func (s *Survey) hasPossibleLocks() bool {
-	return len(s.guessed) > 0 || slices.ContainsFunc(s.OtherHolds, func(l *inspect.Lock) bool { return !l.Sure() })
+	return len(s.guessed) > 0 || slices.ContainsFunc(s.OtherHolds, func(l *inspect.Lock) bool { return !l.IsCertain() })
 }
 
 // Held has the keys for the table of locks that are still held, by group and in the order of its rows. They are a
@@ -152,7 +152,7 @@ func (groups heldGroups) preferRecent(guessed []heldKey) {
 
 func (s *Survey) heldKeyOf(c Case) heldKey {
 	key := heldKey{lock: c.Lock, group: s.rowGroupOf(c.Lock), renews: c.Holder.Renews(), changesValue: s.beganMeanwhile(c)}
-	if !c.Lock.Sure() || key.changesValue {
+	if !c.Lock.IsCertain() || key.changesValue {
 		key.rank = heldPossible
 	}
 	since := c.Age.Since()
@@ -212,7 +212,7 @@ func (a heldKey) rowNote(now time.Time) text.Safe {
 	switch {
 	case a.changesValue:
 		return noteChanges
-	case !a.lock.Sure():
+	case !a.lock.IsCertain():
 		return words.Join(", ", words.PossibleLock, onlyIf(a.renews, noteRenewed))
 	case a.lock.Stated.IsLeader() && a.renews:
 		return NoteStatedLeader

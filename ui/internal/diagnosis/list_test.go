@@ -99,7 +99,7 @@ func TestAMaskedHolderIsShownAsInAList(t *testing.T) {
 func TestStarvationCountsTheAttemptsOfAllHolds(t *testing.T) {
 	s := diagnosistest.New()
 	l := s.Add("sync", assessment{Conclusion: inspect.SeemsSuspect, Demand: triedOnce, SoleWinner: "10.0.0.7"})
-	l.Heard = &inspect.Heard{At: now, For: 14 * time.Second, Acquisitions: 72, FailedAttempts: 28}
+	l.TraceResult = &inspect.TraceResult{At: now, For: 14 * time.Second, Acquisitions: 72, FailedAttempts: 28}
 	survey := surveyOf(s, 14*time.Second)
 	wantIn(t, fmt.Sprint(survey.suspectList(3, 0).Rows), "last: 10.0.0.7", "28 in 14s")
 	wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Suspects[0]).Evidence), "28 attempts refused in 14s")

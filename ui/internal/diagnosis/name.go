@@ -135,14 +135,14 @@ func (s *Survey) mayBeMeant(l *inspect.Lock) bool {
 	name := s.Keys[0]
 	hasName := HasName(l.ID.Key, name) || HasName(KnownName(l), name) || addsLockWithin(l.ID.Key, name)
 	// A key such as locksmith may be data with a random value, so resembling a cron job's lock is not enough.
-	isJoined := HasJoinedName(l.ID.Key, name) && (l.Sure() || dialect.SaysLock(l.ID.Key))
+	isJoined := HasJoinedName(l.ID.Key, name) && (l.IsCertain() || dialect.SaysLock(l.ID.Key))
 	if !hasName && !isJoined {
 		return false
 	}
 	if l.ID.Key == name || l.Companion != nil || !s.WasSeen(l) {
 		return false
 	}
-	return l.Sure() && !s.isLockBySearch(l) || Case{Lock: l}.mayBeLock()
+	return l.IsCertain() && !s.isLockBySearch(l) || Case{Lock: l}.mayBeLock()
 }
 
 // isLockBySearch reports whether a key counts as a lock only because it matches a glob that dlock why has added, such
@@ -151,7 +151,7 @@ func (s *Survey) isLockBySearch(l *inspect.Lock) bool {
 	extends := func(searched string) bool { return strings.HasPrefix(l.ID.Key, searched) }
 	extendsSearch := extends(s.Keys[0]) || slices.ContainsFunc(s.Candidates, extends)
 	isCandidate := slices.Contains(s.Candidates, l.ID.Key)
-	return extendsSearch && !isCandidate && !l.SureWithoutGlob() && !l.Demand().Certain()
+	return extendsSearch && !isCandidate && !l.IsCertainWithoutGlob() && !l.Demand().Certain()
 }
 
 // WasSeen reports whether the lock was stored or used. It is false for a key that dlock only derived from the named

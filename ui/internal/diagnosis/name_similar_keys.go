@@ -78,7 +78,7 @@ func (s *Survey) rankKeys(keeps func(rankedKey) bool) *Ranking {
 	lower := strings.ToLower(r.Name)
 	containsName := func(name string) bool { return strings.Contains(strings.ToLower(name), lower) }
 	for _, l := range s.Locks {
-		isLock := l.Sure() && l.Companion == nil && s.WasSeen(l)
+		isLock := l.IsCertain() && l.Companion == nil && s.WasSeen(l)
 		if !isLock || !containsName(l.ID.Key) && !containsName(KnownName(l)) {
 			continue
 		}

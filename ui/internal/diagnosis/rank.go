@@ -91,7 +91,7 @@ func (c Case) isRenewingLeader() bool {
 // group.
 func (c Case) mayBeMeantToStay() bool {
 	const many = 5
-	return c.isQuiet() && !c.OutlastsSimilar && (!c.Lock.Sure() || c.quietInGroup >= many)
+	return c.isQuiet() && !c.OutlastsSimilar && (!c.Lock.IsCertain() || c.quietInGroup >= many)
 }
 
 // isUnusual reports whether the lock differs from the others of its group, or from its own past.

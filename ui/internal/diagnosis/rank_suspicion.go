@@ -96,7 +96,7 @@ func (c Case) seemsYoung(now time.Time) bool {
 // holder is alive.
 func (c Case) wouldStayIfAbandoned() bool {
 	hasWorkingSession := c.Lock.Habits.Session && !c.Holder.Idle
-	if !c.Lock.Sure() && !c.Lock.Isolated() {
+	if !c.Lock.IsCertain() && !c.Lock.Isolated() {
 		return false
 	}
 	return c.keyMayStay() && !c.Holder.Alive() && !hasWorkingSession

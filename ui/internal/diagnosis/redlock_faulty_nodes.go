@@ -67,7 +67,7 @@ func ShardsHint(s *inspect.Snapshot) text.Safe {
 		if count > 1 || l.Votes.Unreachable > 0 {
 			return ""
 		}
-		if count == 0 || l.State != inspect.Partial || !l.Sure() || l.Hot() {
+		if count == 0 || l.State != inspect.Partial || !l.IsCertain() || l.Hot() {
 			continue
 		}
 		if len(lostInRestarts(l, inspect.Age{}, started)) > 0 { // a partial lock has no age
@@ -157,7 +157,7 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 // lostInRestarts lists the nodes whose restart can explain a lock's missing votes. A token without a quorum counts only
 // if those nodes would complete one. Otherwise it is a failed attempt or a stray copy.
 func lostInRestarts(l *inspect.Lock, age inspect.Age, started inspect.Starts) (nodes []string) {
-	if len(started) == 0 || !l.Sure() || l.Hot() {
+	if len(started) == 0 || !l.IsCertain() || l.Hot() {
 		return nil
 	}
 	if l.State == inspect.Held {

@@ -35,7 +35,7 @@ func (s *Survey) lacksEveryLock(node string) bool {
 	const many = 5
 	lacking := 0
 	for _, l := range s.Locks {
-		if l.State != inspect.Held || !l.Sure() {
+		if l.State != inspect.Held || !l.IsCertain() {
 			continue
 		}
 		isVote := func(c inspect.Copy) bool { return c.Node == node && c.Answer == inspect.AnswerHeld }

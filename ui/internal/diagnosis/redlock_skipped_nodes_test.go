@@ -22,7 +22,7 @@ func releasedRedlock() (*diagnosistest.Scene, func(*Run)) {
 	return scene, func(r *Run) {
 		r.Samples = map[string]who.Lock{"lock:a": {Acquisitions: 5}}
 		for _, n := range scene.Target.Nodes {
-			r.Reach.Nodes = append(r.Reach.Nodes, who.SampledNode{Name: n.Name, Heard: r.Traced})
+			r.Reach.Nodes = append(r.Reach.Nodes, who.SampledNode{Name: n.Name, TracedFor: r.Traced})
 		}
 	}
 }
@@ -107,7 +107,7 @@ func TestALockTracedOnOneNodeIsHealthyOnlyOnAQuorum(t *testing.T) {
 	scene, traced := releasedRedlock()
 	onlyFirst := func(r *Run) {
 		for i := range r.Reach.Nodes[1:] {
-			r.Reach.Nodes[i+1].Heard = 0
+			r.Reach.Nodes[i+1].TracedFor = 0
 			r.Reach.Nodes[i+1].Unchecked = true
 			r.Reach.Nodes[i+1].Err = &who.Refusal{Cause: who.Risky, Reason: "it is 90% busy"}
 		}
@@ -177,7 +177,7 @@ func TestATraceThatIsKeptToANodeWithoutTheLockIsIncomplete(t *testing.T) {
 				r.Monitored = c.monitored
 				r.Samples = map[string]who.Lock{"lock:a": {Acquisitions: c.acquisitions}}
 				r.Reach.Nodes = []who.SampledNode{
-					{Name: "n1", Unchecked: true}, {Name: "n2", Unchecked: true}, {Name: "n3", Heard: r.Traced},
+					{Name: "n1", Unchecked: true}, {Name: "n2", Unchecked: true}, {Name: "n3", TracedFor: r.Traced},
 				}
 			}
 			all := surveyOf(scene, time.Minute, joined)

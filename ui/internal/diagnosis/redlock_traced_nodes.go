@@ -15,7 +15,7 @@ import (
 // TracedNodes names the nodes of a Redlock that were traced. dlock traces them one at a time.
 func (r Run) TracedNodes() (names []string) {
 	for _, n := range r.Reach.Nodes {
-		if n.Heard > 0 {
+		if n.TracedFor > 0 {
 			names = append(names, n.Name)
 		}
 	}
@@ -88,7 +88,7 @@ func (r Run) isOutsideTrace(l *inspect.Lock) bool {
 	}
 	for i, n := range r.Reach.Nodes {
 		isAbsent := i < len(l.Copies) && l.Copies[i].Answer == inspect.AnswerFree
-		if n.Heard > 0 && !isAbsent {
+		if n.TracedFor > 0 && !isAbsent {
 			return false
 		}
 	}

@@ -26,7 +26,7 @@ type rival struct {
 // rivalOf returns the token of a possible second holder after a restart, or nil.
 func (s *Survey) rivalOf(l *inspect.Lock) *rival {
 	leftover := Case{Lock: l}.findingWithID(evidence.FindingLeftover)
-	if leftover == nil || l.State != inspect.Held || !l.Sure() {
+	if leftover == nil || l.State != inspect.Held || !l.IsCertain() {
 		return nil
 	}
 	started := recentStarts(&s.Snapshot)

@@ -39,7 +39,7 @@ func (s *Survey) mayChange(c Case) bool {
 	l := c.Lock
 	name := c.Status.Name
 	// A queue shows its length only over time, so no contended lock is settled early, even if its holds end.
-	isContended := c.Demand.Any() || l.Heard != nil && l.Heard.FailedAttempts > 0
+	isContended := c.Demand.Any() || l.TraceResult != nil && l.TraceResult.FailedAttempts > 0
 	switch {
 	case !l.OnRedis():
 		return isContended && !c.Status.Problem()
@@ -83,7 +83,7 @@ func (c Case) mayBeLeftover() bool {
 // likely to come soon. The idle time shows this, since even a failed attempt resets it.
 func (c Case) isUnusedForLong() bool {
 	l := c.Lock
-	isTried := l.Heard != nil && l.Heard.Acquisitions+l.Heard.FailedAttempts > 0
+	isTried := l.TraceResult != nil && l.TraceResult.Acquisitions+l.TraceResult.FailedAttempts > 0
 	hasChanged := slices.ContainsFunc(l.Copies, func(one inspect.Copy) bool { return !one.ChangedAt.IsZero() })
 	return l.Idle.Value >= unusedForLong && !isTried && !hasChanged
 }

@@ -55,8 +55,8 @@ func (c explainedLock) endHold() []Step {
 func (c explainedLock) isKeptByWaiters() bool {
 	l := c.Lock
 	tracedAt := c.now
-	if l.Heard != nil {
-		tracedAt = l.Heard.At
+	if l.TraceResult != nil {
+		tracedAt = l.TraceResult.At
 	}
 	recently := tracedAt.Add(-inspect.LongWait)
 	changedHands := func(h inspect.TracedHold) bool {

@@ -56,11 +56,11 @@ func (w Writer) ExplainRow(row lockrows.Row) Answer {
 }
 
 var vetoes = [...]text.Safe{
-	lockrows.HasState:      "another column may mark the work as running, so clearing the lock could hide the row and leave it stuck",
-	lockrows.HeldByRow:     "the lock may last as long as the row exists",
-	lockrows.UnsureColumns: "other columns may be part of the lock",
-	lockrows.NoPrimaryKey:  "the table has no primary key",
-	lockrows.Unprintable:   "a name or value in it cannot be printed exactly",
+	lockrows.HasState:         "another column may mark the work as running, so clearing the lock could hide the row and leave it stuck",
+	lockrows.HeldByRow:        "the lock may last as long as the row exists",
+	lockrows.UncertainColumns: "other columns may be part of the lock",
+	lockrows.NoPrimaryKey:     "the table has no primary key",
+	lockrows.Unprintable:      "a name or value in it cannot be printed exactly",
 }
 
 func (w Writer) rowStep(row lockrows.Row) Step {

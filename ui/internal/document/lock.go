@@ -45,7 +45,7 @@ type jsonLock struct {
 	Candidates  []string         `json:"candidates"`
 	Confidence  *string          `json:"confidence"`
 	WaiterList  []jsonWaiter     `json:"waiter_list"`
-	Heard       *jsonTraceResult `json:"heard,omitempty"`
+	TraceResult *jsonTraceResult `json:"heard,omitempty"`
 	Status      string           `json:"status"`
 	Problem     bool             `json:"problem"`
 	Muted       bool             `json:"muted,omitempty"`
@@ -168,7 +168,7 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	t.list("candidates", l.Candidates)
 	t.proseOr("confidence", confidence(l))
 	t.waiters(l.WaiterList)
-	if l.Heard != nil {
+	if l.TraceResult != nil {
 		t.traceResult(l)
 	}
 
@@ -338,7 +338,7 @@ func (t *jsonText) remaining(name string, e inspect.Expiry, now time.Time) {
 	t.numberOr(name, left.Milliseconds(), known)
 }
 
-// confidence is how sure it is which library has written the lock, "" where none
+// confidence is how certain it is which library has written the lock, "" where none
 // was recognised.
 func confidence(l *inspect.Lock) string {
 	if l.Library == "" || l.Library == dialect.Unknown {
@@ -378,7 +378,7 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 		Shared:        j.Shared,
 		Muted:         j.Muted,
 		State:         inspect.State(j.State),
-		Heard:         j.Heard.traceResult(),
+		TraceResult:   j.TraceResult.traceResult(),
 		Votes:         inspect.Votes(j.Votes),
 		Renewals:      valueOf(j.Renewals),
 		HeldIsMinimum: valueOf(j.HeldIsMinimum),

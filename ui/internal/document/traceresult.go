@@ -10,7 +10,7 @@ import (
 // jsonTraceResult is the trace result of a lock that the live view has sampled.
 type jsonTraceResult struct {
 	At             timestamp    `json:"at"`
-	HeardMS        int64        `json:"heard_ms"`
+	TracedMS       int64        `json:"heard_ms"`
 	Acquisitions   int          `json:"acquisitions"`
 	FailedAttempts int          `json:"failed_attempts"`
 	Counted        bool         `json:"waiters_counted"`
@@ -34,7 +34,7 @@ type jsonClient struct {
 }
 
 func (t *jsonText) traceResult(l *inspect.Lock) {
-	clients := func(all []inspect.HeardClient) []jsonClient {
+	clients := func(all []inspect.TracedClient) []jsonClient {
 		out := make([]jsonClient, len(all))
 		for i, c := range all {
 			out[i] = jsonClient{
@@ -49,12 +49,12 @@ func (t *jsonText) traceResult(l *inspect.Lock) {
 		}
 		return out
 	}
-	h := l.Heard
+	h := l.TraceResult
 	out := new(bytes.Buffer)
 	// These values always can be written.
 	_ = Write(out, jsonTraceResult{
 		At:             timestamp(h.At),
-		HeardMS:        h.For.Milliseconds(),
+		TracedMS:       h.For.Milliseconds(),
 		Acquisitions:   h.Acquisitions,
 		FailedAttempts: h.FailedAttempts,
 		Counted:        h.Counted,
@@ -67,13 +67,13 @@ func (t *jsonText) traceResult(l *inspect.Lock) {
 }
 
 // traceResult is the inverse of [jsonText.traceResult].
-func (j *jsonTraceResult) traceResult() *inspect.Heard {
+func (j *jsonTraceResult) traceResult() *inspect.TraceResult {
 	if j == nil {
 		return nil
 	}
-	clients := func(all []jsonClient) (out []inspect.HeardClient) {
+	clients := func(all []jsonClient) (out []inspect.TracedClient) {
 		for _, c := range all {
-			out = append(out, inspect.HeardClient{
+			out = append(out, inspect.TracedClient{
 				Addr: c.Addr, User: valueOf(c.User), Name: valueOf(c.Name), Library: valueOf(c.Library),
 				Certain: c.Certain, Closed: c.Closed, At: time.Time(c.At), Token: c.raw(), Count: c.Count,
 				Unchecked: c.Unchecked,
@@ -81,9 +81,9 @@ func (j *jsonTraceResult) traceResult() *inspect.Heard {
 		}
 		return out
 	}
-	return &inspect.Heard{
+	return &inspect.TraceResult{
 		At:             time.Time(j.At),
-		For:            ofMillis(j.HeardMS),
+		For:            ofMillis(j.TracedMS),
 		Acquisitions:   j.Acquisitions,
 		FailedAttempts: j.FailedAttempts,
 		Counted:        j.Counted,

@@ -94,7 +94,7 @@ func inPhrase(line []styledGlyph, x int) bool {
 // isDrawing reports whether r is a line, a block, a shape or the mark of a renewed lock.
 func isDrawing(r rune) bool { return 0x2500 <= r && r <= 0x25EF || r == '↻' }
 
-// glyphsOf takes a line apart. It returns nil unless each character surely takes one
+// glyphsOf takes a line apart. It returns nil unless each character certainly takes one
 // cell: terminals disagree on others, and a change would land in the wrong column.
 func glyphsOf(line string) []styledGlyph {
 	width := ansi.StringWidth(line)

@@ -173,7 +173,7 @@ func (p *past) end(h *observedHold, e *inspect.Event, how Ending) {
 	}
 
 	switch {
-	case e.Forgotten(), e.SurelyEvicted():
+	case e.Forgotten(), e.CertainlyEvicted():
 		h.Ending = Lost
 	case e.PossiblyEvicted(), e.Late():
 		h.Ending = Unknown
@@ -238,7 +238,7 @@ func (p *past) addRunning(l *inspect.Lock, polledAt, now time.Time) {
 			h.StartUnseen = l.HeldIsMinimum
 		}
 
-		client, traced := l.HeardHolder(o.Token)
+		client, traced := l.TracedHolder(o.Token)
 		if traced && h.Holder == "" {
 			h.Holder = text.Clean(client.Host())
 			h.Addr = client.Addr

@@ -17,8 +17,8 @@ type Found struct {
 	sinceIsMinimum bool
 }
 
-// Note takes the lock of a snapshot.
-func (f *Found) Note(l *inspect.Lock, now time.Time) {
+// Update takes the lock of a snapshot.
+func (f *Found) Update(l *inspect.Lock, now time.Time) {
 	owner, _ := l.Holder()
 	switch {
 	case l.State != inspect.Held || provenSince(l).IsZero():

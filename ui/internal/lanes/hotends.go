@@ -10,10 +10,10 @@ import (
 // HotEnds remembers when locks stopped being hot. An event says when a lock becomes hot, but only
 // consecutive snapshots show how long that lasted. The zero value is empty.
 type HotEnds struct {
-	// notedAt is the time of the last snapshot. hot has its hot locks, and for those that were free since when.
-	notedAt time.Time
-	hot     map[inspect.ID]time.Time
-	ends    []hotEnd // oldest first
+	// updatedAt is the time of the last snapshot. hot has its hot locks, and for those that were free since when.
+	updatedAt time.Time
+	hot       map[inspect.ID]time.Time
+	ends      []hotEnd // oldest first
 }
 
 // hotEnd is the end of one period in which a lock was hot.
@@ -28,15 +28,15 @@ type hotEnd struct {
 // maxHotEnds is about the number of events in a snapshot. An end is of no use without the event of its beginning.
 const maxHotEnds = 5000
 
-// Note takes the next snapshot.
-func (h *HotEnds) Note(s *inspect.Snapshot) {
+// Update takes the next snapshot.
+func (h *HotEnds) Update(s *inspect.Snapshot) {
 	before := h.hot
-	previous := h.notedAt
+	previous := h.updatedAt
 	h.hot = nil
-	h.notedAt = s.At
+	h.updatedAt = s.At
 	elapsed := s.At.Sub(previous)
 	switch {
-	case elapsed < 0: // a replay has gone back, and will note those ends again
+	case elapsed < 0: // a replay has gone back, and will record those ends again
 		h.ends = slices.DeleteFunc(h.ends, func(e hotEnd) bool { return e.at.After(s.At) })
 		before = nil
 	case elapsed > pollLag(s): // the locks may have calmed down at any time in between

@@ -36,7 +36,7 @@ func hotHistory(at float64, idle bool) (*inspect.Snapshot, *inspect.Lock) {
 func TestTheTimeInWhichALockWasHot(t *testing.T) {
 	overrun := inspect.TracedHold{Addr: "10.0.0.1:1", TokenHash: "x", Start: ago(24), End: ago(19), StartSeen: true, Ending: trace.Expired, Unreleased: true}
 	for name, tc := range map[string]struct {
-		played [][2]float64 // the snapshots that were noted, from and to seconds ago
+		played [][2]float64 // the snapshots that were passed to Update, from and to seconds ago
 		idle   bool
 		traced []inspect.TracedHold
 		want   string
@@ -54,7 +54,7 @@ func TestTheTimeInWhichALockWasHot(t *testing.T) {
 			for _, part := range tc.played {
 				for at := part[0]; at >= part[1]; at-- {
 					s, _ := hotHistory(at, tc.idle)
-					hot.Note(s)
+					hot.Update(s)
 				}
 			}
 			s, l := hotHistory(0, tc.idle)

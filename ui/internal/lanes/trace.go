@@ -20,7 +20,7 @@ func FromTrace(r who.Report, l who.Lock) Chart {
 	now := timeorder.Later(r.At, l.At)
 	// The report does not say when its samples were taken, so they count as observation only if they
 	// had next to no gaps.
-	sampledThroughout := l.Heard > 0 && l.Heard >= r.At.Sub(r.Began)*9/10
+	sampledThroughout := l.TracedFor > 0 && l.TracedFor >= r.At.Sub(r.Began)*9/10
 	var c Chart
 	if r.Polling == nil {
 		c = Chart{Name: text.Clean(l.Key), Now: now}
@@ -44,7 +44,7 @@ func FromTrace(r who.Report, l who.Lock) Chart {
 	}
 	c.Dated = true
 	c.MinSpan = 0
-	c.WaitsUnknown = l.Heard == 0 && r.Polling != nil && hidesWaiters(&lock) // l has polled holds even without a sample
+	c.WaitsUnknown = l.TracedFor == 0 && r.Polling != nil && hidesWaiters(&lock) // l has polled holds even without a sample
 	return c
 }
 

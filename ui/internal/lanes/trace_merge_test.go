@@ -128,8 +128,8 @@ func TestAFoundHoldKeepsItsPast(t *testing.T) {
 	var found Found
 	_, before := polled(1, "a")
 	before.HeldSince, before.HeldIsMinimum = ago(28), true
-	found.Note(before, ago(20))
-	found.Note(before, ago(13))
+	found.Update(before, ago(20))
+	found.Update(before, ago(13))
 	for name, tc := range map[string]struct {
 		nodes  int
 		found  Found

@@ -50,7 +50,7 @@ type Client struct {
 	// Name and Token are raw bytes. Name is "" unless the identity is ByName.
 	Name, Token string
 	// Traced is its connection, or zero.
-	Traced inspect.HeardClient
+	Traced inspect.TracedClient
 
 	lock *inspect.Lock // nil if only the value is known
 	mode string
@@ -82,7 +82,7 @@ func ClientOf(l *inspect.Lock, o *inspect.Owner) Client {
 	c.mode = o.Mode
 	c.Role = RoleOf(l, o)
 	c.Last = len(o.Votes) == 0 && (l.State == inspect.Expired || l.State == inspect.Unknown || isLostHolder(l, o))
-	connection, isTraced := l.HeardHolder(o.Token)
+	connection, isTraced := l.TracedHolder(o.Token)
 	if isTraced {
 		return c.WithTrace(connection)
 	}
@@ -101,7 +101,7 @@ func RoleOf(l *inspect.Lock, o *inspect.Owner) Role {
 }
 
 // WithTrace adds the connection that a trace has seen using the client's token.
-func (c Client) WithTrace(connection inspect.HeardClient) Client {
+func (c Client) WithTrace(connection inspect.TracedClient) Client {
 	c.Traced = connection
 	c.Identity = max(c.Identity, ByAddress)
 	return c
@@ -189,7 +189,7 @@ func (c Client) Noun() text.Safe {
 	return "token"
 }
 
-func (c Client) mayBeData() bool { return c.Masked || c.lock != nil && !c.lock.Sure() }
+func (c Client) mayBeData() bool { return c.Masked || c.lock != nil && !c.lock.IsCertain() }
 
 func (c Client) shortToken(f Format) text.Safe {
 	if c.lock == nil || !f.Live {
@@ -237,7 +237,7 @@ func modeMark(mode string) text.Safe {
 }
 
 // Host is a client's IP address. Clients on the server's own host differ only by their port.
-func Host(c inspect.HeardClient) text.Safe {
+func Host(c inspect.TracedClient) text.Safe {
 	ip, err := netip.ParseAddr(c.Host())
 	isLoopback := err == nil && ip.IsLoopback()
 	if isLoopback && (ip.Is6() || ip.As4()[3] == 1) {

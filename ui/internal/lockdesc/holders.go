@@ -76,7 +76,7 @@ func (h Holders) Cell(f Format) text.Safe { return text.Join(h.Names(f), " + ") 
 func (h Holders) Label(f Format) text.Safe {
 	c := h.First()
 	isPresentHolder := h.Len() == 1 && c.Role == Holder && !c.Last
-	if isPresentHolder && c.Identity == ByToken && h.lock.Sure() {
+	if isPresentHolder && c.Identity == ByToken && h.lock.IsCertain() {
 		return c.marked(c.Value(f))
 	}
 	return h.Cell(f)

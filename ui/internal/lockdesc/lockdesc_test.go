@@ -43,7 +43,7 @@ func TestAClientIsCalledByItsNameThenItsAddressThenItsValue(t *testing.T) {
 	} {
 		l := heldWith(c.token)
 		if c.addr != "" {
-			l.Heard = &inspect.Heard{Holders: []inspect.HeardClient{{Addr: c.addr, Token: c.token, Certain: true}}}
+			l.TraceResult = &inspect.TraceResult{Holders: []inspect.TracedClient{{Addr: c.addr, Token: c.token, Certain: true}}}
 		}
 		client := Of(l, now).Holders.First()
 		got := [4]text.Safe{client.ID(live), client.Who(live), client.Label(live), client.Stored(live)}
@@ -95,7 +95,7 @@ func TestWaitersHaveTheRefusedCountOfTheAssessment(t *testing.T) {
 	for acquisitions, want := range []int{28, 25} {
 		l := heldWith(uuid)
 		l.Refused = 25
-		l.Heard = &inspect.Heard{At: now, Acquisitions: acquisitions, FailedAttempts: 28}
+		l.TraceResult = &inspect.TraceResult{At: now, Acquisitions: acquisitions, FailedAttempts: 28}
 		described := WaitersOf(l).Refused
 		assessed := l.Assess(nil, now).Demand.Refused
 		if described != want || assessed != want {
@@ -105,7 +105,7 @@ func TestWaitersHaveTheRefusedCountOfTheAssessment(t *testing.T) {
 }
 
 func TestWaitersAreSortedAndCountedAsTheirCellShowsThem(t *testing.T) {
-	traced := []inspect.HeardClient{{Addr: "10.0.0.7:4711", Count: 2}}
+	traced := []inspect.TracedClient{{Addr: "10.0.0.7:4711", Count: 2}}
 	mostWantedFirst := []struct {
 		cell, amount text.Safe
 		change       func(*inspect.Lock)
@@ -113,11 +113,11 @@ func TestWaitersAreSortedAndCountedAsTheirCellShowsThem(t *testing.T) {
 		{"5", "5", func(l *inspect.Lock) { l.Waiters = inspect.Known(5) }},
 		{"≥2", "at least 2", func(l *inspect.Lock) {
 			l.Waiters = inspect.Known(2)
-			l.Heard = &inspect.Heard{At: now, Counted: true, Waiters: traced}
+			l.TraceResult = &inspect.TraceResult{At: now, Counted: true, Waiters: traced}
 		}},
-		{"likely", "2 likely", func(l *inspect.Lock) { l.Heard = &inspect.Heard{At: now, Waiters: traced} }},
+		{"likely", "2 likely", func(l *inspect.Lock) { l.TraceResult = &inspect.TraceResult{At: now, Waiters: traced} }},
 		{"gave up", "0", func(l *inspect.Lock) {
-			l.Heard = &inspect.Heard{At: now, Continuous: true}
+			l.TraceResult = &inspect.TraceResult{At: now, Continuous: true}
 			l.Refused = 1
 		}},
 		{"?", "", func(l *inspect.Lock) {
@@ -125,7 +125,7 @@ func TestWaitersAreSortedAndCountedAsTheirCellShowsThem(t *testing.T) {
 			l.State = inspect.Unknown
 			l.Votes = inspect.Votes{Need: 1, Of: 1, Unreachable: 1}
 		}},
-		{"none", "0", func(l *inspect.Lock) { l.Heard = &inspect.Heard{At: now, Continuous: true} }},
+		{"none", "0", func(l *inspect.Lock) { l.TraceResult = &inspect.TraceResult{At: now, Continuous: true} }},
 	}
 	previous := math.MinInt
 	for _, c := range mostWantedFirst {

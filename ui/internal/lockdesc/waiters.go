@@ -40,14 +40,14 @@ type Waiters struct {
 // WaitersOf returns the waiters of a lock.
 func WaitersOf(l *inspect.Lock) Waiters {
 	w := Waiters{Refused: l.RefusedAttempts(), processes: l.WaitersAreProcesses}
-	if l.Heard != nil {
+	if l.TraceResult != nil {
 		w.Likely = l.Demand().LikelyWaiters
 	}
 	switch {
 	case l.Waiters.Value > 0 && IsUnverifiable(l):
 		w.Waiting = WaitersOutdated
-	case l.WaitersHeard():
-		w.TracedAt = l.Heard.At
+	case l.WaitersAreTraced():
+		w.TracedAt = l.TraceResult.At
 		w.atLeast = true
 		fallthrough
 	case l.Waiters.Value > 0:

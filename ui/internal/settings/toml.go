@@ -59,16 +59,16 @@ func (k *keyLines) read(data []byte) (err error) {
 	for err == nil && k.parser.NextExpression() {
 		switch e := k.parser.Expression(); e.Kind {
 		case unstable.Table, unstable.ArrayTable:
-			k.table, err = k.noteKey(nil, e)
+			k.table, err = k.recordKey(nil, e)
 		case unstable.KeyValue:
-			err = k.noteValue(k.table, e)
+			err = k.recordValue(k.table, e)
 		}
 	}
 	return err
 }
 
-// noteKey notes the line of each part of a dotted key and returns its path.
-func (k *keyLines) noteKey(under []string, n *unstable.Node) ([]string, error) {
+// recordKey records the line of each part of a dotted key and returns its path.
+func (k *keyLines) recordKey(under []string, n *unstable.Node) ([]string, error) {
 	path := slices.Clone(under)
 	k.keys++
 	for it := n.Key(); it.Next(); {
@@ -91,14 +91,14 @@ func (k *keyLines) noteKey(under []string, n *unstable.Node) ([]string, error) {
 	return path, nil
 }
 
-// noteValue notes a key with its value, and the keys of the inline tables in that value.
-func (k *keyLines) noteValue(under []string, n *unstable.Node) (err error) {
+// recordValue records a key with its value, and the keys of the inline tables in that value.
+func (k *keyLines) recordValue(under []string, n *unstable.Node) (err error) {
 	if n.Kind == unstable.KeyValue {
-		under, err = k.noteKey(under, n)
+		under, err = k.recordKey(under, n)
 		n = n.Value()
 	}
 	for it := n.Children(); err == nil && it.Next(); {
-		err = k.noteValue(under, it.Node())
+		err = k.recordValue(under, it.Node())
 	}
 	return err
 }

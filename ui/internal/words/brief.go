@@ -53,7 +53,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 
 	// What is unknown gets no line of its own. One hint says how to find it out.
 	hint := Fact{Label: "hint", Kind: FactAction, Text: b.traceHint(l)}
-	activity := Fact{Label: "activity", Text: HeardActivity(l, b.Now)}
+	activity := Fact{Label: "activity", Text: TracedActivity(l, b.Now)}
 	if status.Name == inspect.StatusHot {
 		// Holder, age and TTL are those of a hold that is long over.
 		holdTime := Fact{Label: "hold time", Text: "shorter than the refresh interval"}
@@ -62,14 +62,14 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 		}
 		waiters := b.knownWaiters(l)
 		r.Facts = []Fact{holdTime, waiters, hint}
-		if l.Heard != nil {
+		if l.TraceResult != nil {
 			r.Facts = []Fact{activity, waiters, holdTime, hint}
 		}
 		return r
 	}
 
 	holders := d.All(FactHolder)
-	if age := d.Of(FactAge).Short; len(holders) == 1 && age != "" && l.Sure() {
+	if age := d.Of(FactAge).Short; len(holders) == 1 && age != "" && l.IsCertain() {
 		holders[0].Text = Join(" ", holders[0].Text, "("+age+")")
 	}
 	risk := findingOf(l, evidence.FindingDegraded)
@@ -86,13 +86,13 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	if ShowsSign(l, b.Snapshot.At) {
 		r.Facts = append(r.Facts, shortened(d.All(FactLiveness))...)
 	}
-	if l.Heard == nil {
+	if l.TraceResult == nil {
 		waiting = len(r.Facts)
 	}
-	if l.State != inspect.Expired && l.Sure() || l.Waiters.Value > 0 {
+	if l.State != inspect.Expired && l.IsCertain() || l.Waiters.Value > 0 {
 		r.Facts = slices.Insert(r.Facts, waiting, b.knownWaiters(l))
 	}
-	if l.Heard != nil && l.Heard.Acquisitions > 1 {
+	if l.TraceResult != nil && l.TraceResult.Acquisitions > 1 {
 		r.Facts = append(r.Facts, activity)
 	}
 

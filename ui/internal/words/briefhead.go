@@ -37,7 +37,7 @@ func leading(l *inspect.Lock, s inspect.Status) *inspect.Finding {
 		return f
 	}
 
-	isPlainHold := !s.Problem() && l.State == inspect.Held && l.Sure()
+	isPlainHold := !s.Problem() && l.State == inspect.Held && l.IsCertain()
 	for i, f := range l.Findings {
 		// Age alone is not a problem, and nodes that are down are reported for the deployment.
 		needsAction := f.Severity != inspect.Low && f.ID != evidence.FindingStuck && f.ID != evidence.FindingDegraded

@@ -19,7 +19,7 @@ func State(l *inspect.Lock) text.Safe {
 	case l.Has(inspect.Perhaps):
 		s = string(Perhaps)
 	}
-	if !l.Sure() && l.State != inspect.Held {
+	if !l.IsCertain() && l.State != inspect.Held {
 		s += "," + string(l.State)
 	}
 	for _, f := range l.Flags {

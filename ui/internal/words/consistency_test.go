@@ -54,7 +54,7 @@ func TestTheTextAfterAStateWordExplainsIt(t *testing.T) {
 func TestTracingIsOfferedForWhatItCanFind(t *testing.T) {
 	l, b := heldOnOneServer()
 	mustRead(t, hintOf(b.OfLock(l)), "Press o to find the holder and waiters.")
-	mustRead(t, hintOf(b.OfLock(l.WithHeard(inspect.Heard{At: b.Now}))), "Press o to identify the next holder")
+	mustRead(t, hintOf(b.OfLock(l.WithTraceResult(inspect.TraceResult{At: b.Now}))), "Press o to identify the next holder")
 	l.Expiry = inspect.Expiry{Never: true}
 	mustRead(t, hintOf(b.OfLock(l)), "Press o to check for waiters.")
 }
@@ -70,7 +70,7 @@ func hintOf(b Brief) text.Safe {
 
 func TestAReleaseShowsThatATraceSawNoWaiters(t *testing.T) {
 	l, b := heldOnOneServer()
-	l = l.WithHeard(inspect.Heard{At: b.Now.Add(-3 * time.Second)})
+	l = l.WithTraceResult(inspect.TraceResult{At: b.Now.Add(-3 * time.Second)})
 	mustRead(t, b.Successor(l, l.Owners[0], b.Now), "none in the last MONITOR sample (3s ago)")
 }
 
@@ -78,11 +78,16 @@ func TestAReleaseShowsRefusedAttempts(t *testing.T) {
 	held, b := heldOnOneServer()
 	recorded := *held
 	recorded.Refused = 5
-	for _, l := range []*inspect.Lock{recorded.WithHeard(inspect.Heard{At: b.Now}), held.WithHeard(inspect.Heard{At: b.Now, FailedAttempts: 5})} {
+	for _, l := range []*inspect.Lock{
+		recorded.WithTraceResult(inspect.TraceResult{At: b.Now}),
+		held.WithTraceResult(inspect.TraceResult{At: b.Now, FailedAttempts: 5}),
+	} {
 		mustRead(t, b.Successor(l, l.Owners[0], b.Now), "5 attempts refused during this hold")
 		mustRead(t, UndoChance(new(inspect.Plan), l, b.Now), "unlikely to succeed")
 	}
-	l := recorded.WithHeard(inspect.Heard{At: b.Now, Waiters: []inspect.HeardClient{{Addr: "10.0.0.1:1", Count: 1, At: b.Now.Add(-3 * time.Second)}}})
+	l := recorded.WithTraceResult(inspect.TraceResult{
+		At: b.Now, Waiters: []inspect.TracedClient{{Addr: "10.0.0.1:1", Count: 1, At: b.Now.Add(-3 * time.Second)}},
+	})
 	mustRead(t, b.Successor(l, l.Owners[0], b.Now), "1 likely (10.0.0.1), seen 3s ago; 5 attempts refused")
 }
 
@@ -152,7 +157,7 @@ func TestTheTraceHintIsNoPartOfTheAdvice(t *testing.T) {
 		l, b := heldOnOneServer()
 		l.State, l.Findings = c.state, []inspect.Finding{{ID: c.finding, Severity: inspect.High, Advice: advice}}
 		if c.traced {
-			l = l.WithHeard(inspect.Heard{At: b.Now})
+			l = l.WithTraceResult(inspect.TraceResult{At: b.Now})
 		}
 		if got := b.OfLock(l); got.Do.Text != advice || string(hintOf(got)) != c.hint || got.Facts[0].Label != "holder" {
 			t.Errorf("%+v: %+v", c, got)

@@ -249,11 +249,11 @@ func (b Briefing) gapCandidates(c Census) (all []candidate) {
 		unseen.LacksOnlyWaiters = true
 		all = append(all, unseen)
 	}
-	if n := c.hints.unsure; n > 0 {
+	if n := c.hints.uncertain; n > 0 {
 		message := "waiters unknown for " + PossibleLocks(n)
-		unsure := advising(headUnseen, noAlarmBut(message), hangAdvice, Fact{})
-		unsure.traces = true
-		all = append(all, unsure)
+		uncertain := advising(headUnseen, noAlarmBut(message), hangAdvice, Fact{})
+		uncertain.traces = true
+		all = append(all, uncertain)
 	}
 	if missed != "" && missesOnlyShortHolds {
 		all = append(all, advising(headUnseen, noAlarmBut(missed), hangAdvice, note(missed)))

@@ -97,20 +97,21 @@ func TestOnlyATracedHolderIsAlive(t *testing.T) {
 	const unique = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 	for _, c := range []struct {
 		token  string
-		traced inspect.HeardClient
+		traced inspect.TracedClient
 		want   string
 	}{
-		{unique, inspect.HeardClient{}, "renewed 4s ago"},
-		{"locked", inspect.HeardClient{}, "renewed 4s ago, possibly by a new holder"},
-		{unique, inspect.HeardClient{Token: unique, Certain: true, At: ago(5 * time.Second)}, "alive: renewed 4s ago"},
-		{unique, inspect.HeardClient{Token: unique, At: ago(5 * time.Second)}, "renewed 4s ago"},
-		{unique, inspect.HeardClient{Token: unique, Certain: true, At: ago(time.Minute)}, "renewed 4s ago"},
-		{unique, inspect.HeardClient{Token: unique, Certain: true, Closed: true, At: ago(5 * time.Second)},
+		{unique, inspect.TracedClient{}, "renewed 4s ago"},
+		{"locked", inspect.TracedClient{}, "renewed 4s ago, possibly by a new holder"},
+		{unique, inspect.TracedClient{Token: unique, Certain: true, At: ago(5 * time.Second)}, "alive: renewed 4s ago"},
+		{unique, inspect.TracedClient{Token: unique, At: ago(5 * time.Second)}, "renewed 4s ago"},
+		{unique, inspect.TracedClient{Token: unique, Certain: true, At: ago(time.Minute)}, "renewed 4s ago"},
+		{unique, inspect.TracedClient{Token: unique, Certain: true, Closed: true, At: ago(5 * time.Second)},
 			"renewed 4s ago, but the holder's connection has closed"},
 	} {
 		l := &inspect.Lock{
 			ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Owners: []inspect.Owner{{Token: c.token}},
-			LastRenewal: ago(4 * time.Second), Expiry: inspect.Expiry{At: now.Add(time.Hour)}, Heard: &inspect.Heard{Holders: []inspect.HeardClient{c.traced}},
+			LastRenewal: ago(4 * time.Second), Expiry: inspect.Expiry{At: now.Add(time.Hour)},
+			TraceResult: &inspect.TraceResult{Holders: []inspect.TracedClient{c.traced}},
 		}
 		if got := signText(l, now, now); string(got) != c.want {
 			t.Errorf("%+v: %q", c, got)

@@ -69,8 +69,8 @@ func Describe(b Briefing, l *inspect.Lock) Description {
 	o, hasHolder := l.Holder()
 	_, isRival := l.LostHolder()
 	hasOneHolder := hasHolder && !isRival && !l.Disputed() && len(l.Holders()) < 2
-	if hasOneHolder && l.Heard != nil {
-		d = append(d, HeardFrom(l, o, b.Now))
+	if hasOneHolder && l.TraceResult != nil {
+		d = append(d, TracedFrom(l, o, b.Now))
 	}
 
 	// Text follows the label "held", and Short stands alone.
@@ -155,7 +155,7 @@ func (b Briefing) holder(l *inspect.Lock) Fact {
 	case n == 2:
 		f.Lead = holders.Label(b.format())
 	case c.Role != lockdesc.Holder: // the label has the role
-	case !l.Sure() && c.Identity != lockdesc.ByAddress:
+	case !l.IsCertain() && c.Identity != lockdesc.ByAddress:
 		f.Label = "value"
 		f.Lead = b.Who(c.Name, c.Token)
 		f.Text = ""
@@ -198,7 +198,7 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 	}
 
 	// The idle time is read less often than a trace shows accesses.
-	idle := l.Idle.Known && (l.Heard == nil || l.Heard.FailedAttempts == 0)
+	idle := l.Idle.Known && (l.TraceResult == nil || l.TraceResult.FailedAttempts == 0)
 	wasHot := l.Hot() || slices.ContainsFunc(l.History, func(e inspect.Event) bool { return e.Hot() })
 	refused := l.RefusedAttempts()
 	attempts := onlyIf(refused > 0 && l.Waiters.Value > 0, text.Count(refused)+" refused during this hold")
@@ -210,7 +210,7 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 	return slices.DeleteFunc([]Fact{
 		{Kind: FactStated, Label: "stated", Text: Stated(l, now)},
 		{Label: "fence", Text: onlyIf(l.Fence.Known, Number(l.Fence.Value))},
-		{Kind: FactAttempts, Label: "activity", Text: HeardActivity(l, now)},
+		{Kind: FactAttempts, Label: "activity", Text: TracedActivity(l, now)},
 		{Kind: FactAttempts, Label: "attempts", Text: attempts},
 		{Kind: FactAccess, Label: "accessed", Text: onlyIf(idle, text.Seconds(l.Idle.Value)+" ago (possibly by dlock)")},
 		kind,

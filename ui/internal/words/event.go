@@ -116,7 +116,7 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 		cause = onlyIf(r.Has(inspect.CauseUnconfirmed), "possibly ") + "lost " + lostWhen(r)
 	}
 	if e.PossiblyEvicted() {
-		cause += evicted(e.SurelyEvicted())
+		cause += evicted(e.CertainlyEvicted())
 		warning = stillRunning(1)
 	}
 	return whatAndWho(Join("; ", Join(", ", cause, within), remarks(r), expired, warning), who)

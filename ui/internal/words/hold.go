@@ -42,8 +42,8 @@ func HoldOutcome(e *inspect.Event) text.Safe {
 		name = Lost + onlyIf(r.Has(inspect.CauseUnconfirmed), "?") + " " + lostWhen(r)
 		rest = Join("; ", rest, stillRunning(1))
 	case e.PossiblyEvicted():
-		name = Lost + onlyIf(!e.SurelyEvicted(), "?")
-		rest = Join("; ", rest, evicted(e.SurelyEvicted()), stillRunning(1))
+		name = Lost + onlyIf(!e.CertainlyEvicted(), "?")
+		rest = Join("; ", rest, evicted(e.CertainlyEvicted()), stillRunning(1))
 	case r.Has(inspect.CauseMaybeRenewed):
 		rest = "or renewed at the last moment"
 	case r.Has(inspect.CauseAfterExpiry):

@@ -36,7 +36,7 @@ func (r *Rows) Add(l *inspect.Lock, n int) {
 	switch {
 	case IsOver(l):
 		r.Gone += n
-	case !l.Sure():
+	case !l.IsCertain():
 		r.Possible += n
 	default:
 		r.Locks += n

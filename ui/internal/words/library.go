@@ -30,7 +30,7 @@ func Kind(l *inspect.Lock) []text.Safe {
 	return parts
 }
 
-// Doubt says how sure it is what library this is, "" if it is certain or
+// Doubt says how certain it is what library this is, "" if it is certain or
 // nothing is known.
 func Doubt(l *inspect.Lock) text.Safe {
 	switch {

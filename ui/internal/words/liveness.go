@@ -13,7 +13,7 @@ import (
 // possible lock has one only while it is.
 func ShowsSign(l *inspect.Lock, read time.Time) bool {
 	sign := l.Sign(read)
-	return sign.Alive() && !l.Has(inspect.Data) || sign.Silent() && l.Sure()
+	return sign.Alive() && !l.Has(inspect.Data) || sign.Silent() && l.IsCertain()
 }
 
 // signText judges as of the time of the last read, after which a renewal cannot have been seen.
@@ -23,7 +23,7 @@ func signText(l *inspect.Lock, read, now time.Time) text.Safe {
 	case inspect.SignRenewed:
 		// Any client can reset a TTL. Only a trace shows whose command it was.
 		holder, _ := l.Holder()
-		c, _ := l.HeardHolder(holder.Token)
+		c, _ := l.TracedHolder(holder.Token)
 		if c.Certain && !c.Closed && l.LastRenewal.Sub(c.At) <= tracedRenewal {
 			return "alive: renewed " + Coarse(now, l.LastRenewal) + " ago"
 		}
@@ -92,7 +92,7 @@ func StateAt(l *inspect.Lock, now time.Time) text.Safe {
 	if l.Blocking() {
 		s += "," + inspect.WordBlocking
 	}
-	if l.Sure() && l.Sign(now).Silent() {
+	if l.IsCertain() && l.Sign(now).Silent() {
 		s += "," + inspect.WordSilent
 	}
 	if l.Hot() {

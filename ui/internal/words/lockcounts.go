@@ -38,7 +38,7 @@ type Census struct {
 // while it changes hands counts too, as its row says HELD.
 func IsHeld(l *inspect.Lock) bool {
 	isChangingHands := l.Hot() && l.State != inspect.Expired
-	return l.Sure() && (l.State == inspect.Held || isChangingHands)
+	return l.IsCertain() && (l.State == inspect.Held || isChangingHands)
 }
 
 // HeldLocks is "14 held locks".
@@ -83,9 +83,9 @@ type hints struct {
 	// hidden counts the locks whose waiters are not known, and hiddenHeld the held ones among them.
 	hidden, hiddenHeld int
 
-	unsure int // possible locks, of whose waiters nothing is known until a trace confirms them
-	likely int
-	severe sample // locks whose status is no problem, but which have a finding of high severity
+	uncertain int // possible locks, of whose waiters nothing is known until a trace confirms them
+	likely    int
+	severe    sample // locks whose status is no problem, but which have a finding of high severity
 	// worst are the locks with the worst status, if that is a problem.
 	worst  sample
 	status inspect.Status
@@ -111,10 +111,10 @@ func (c *Census) AddHints(l *inspect.Lock, n int) {
 		return
 	}
 
-	isTraced := l.Heard != nil && l.Heard.Continuous
+	isTraced := l.TraceResult != nil && l.TraceResult.Continuous
 	if l.Status().Name == inspect.StatusPerhaps {
-		h.unsure += n
-	} else if !isTraced && l.Sure() && mayHideWaiters(l) {
+		h.uncertain += n
+	} else if !isTraced && l.IsCertain() && mayHideWaiters(l) {
 		h.hidden += n
 		if IsHeld(l) {
 			h.hiddenHeld += n
@@ -138,7 +138,7 @@ func mayHideWaiters(l *inspect.Lock) bool {
 	if !l.Waiters.Known || l.LikelyAwaited() {
 		return true
 	}
-	return l.Hot() && l.Heard == nil
+	return l.Hot() && l.TraceResult == nil
 }
 
 // Likely counts the locks that are [inspect.Lock.LikelyAwaited].

@@ -17,9 +17,9 @@ type Loss struct {
 	nodes []string // those that are known to have been restarted
 	// at is when the last of them came back, or else when the last lock was missed;
 	// zero for neither.
-	at    time.Time
-	locks int
-	sure  bool // of one of them it is known that it was not released
+	at      time.Time
+	locks   int
+	certain bool // of one of them it is known that it was not released
 	// evicted counts the locks that were possibly evicted, the last of them at evictedAt.
 	evicted   int
 	notified  int // those whose eviction is confirmed
@@ -59,7 +59,7 @@ func LossOf(s *inspect.Snapshot) Loss {
 		case e.Reason != nil && e.Reason.Has(inspect.CauseExpected):
 			continue
 		case e.Forgotten():
-			l.sure = l.sure || !e.Why().Has(inspect.CauseUnconfirmed)
+			l.certain = l.certain || !e.Why().Has(inspect.CauseUnconfirmed)
 			l.locks++
 			if missed.IsZero() {
 				missed = e.At
@@ -74,7 +74,7 @@ func LossOf(s *inspect.Snapshot) Loss {
 			if l.evictedAt.IsZero() {
 				l.evictedAt = e.At
 			}
-			if e.SurelyEvicted() {
+			if e.CertainlyEvicted() {
 				l.notified++
 			}
 		case e.Restarted():
@@ -101,10 +101,10 @@ func LossOf(s *inspect.Snapshot) Loss {
 	return l
 }
 
-// status sums the loss up, if there is one. A sure loss comes before a possible one.
+// status sums the loss up, if there is one. A certain loss comes before a possible one.
 func (l Loss) status(now time.Time) (s inspect.Status, ok bool) {
 	if l.locks > 0 && now.Sub(l.at) < lossShown {
-		return inspect.Status{Name: inspect.StatusLost, Unconfirmed: !l.sure}, true
+		return inspect.Status{Name: inspect.StatusLost, Unconfirmed: !l.certain}, true
 	}
 	wasEvicted := l.evicted > 0 && now.Sub(l.evictedAt) < lossShown
 	return inspect.Status{Name: inspect.StatusLost, Unconfirmed: l.notified == 0}, wasEvicted
@@ -123,7 +123,7 @@ func (l Loss) Text(now time.Time) text.Safe {
 
 	locks := least + Plural(l.locks, "lock", "locks")
 	ago := Coarse(now, l.at) + " ago"
-	lost := onlyIf(!l.sure, " possibly") + " lost; "
+	lost := onlyIf(!l.certain, " possibly") + " lost; "
 	if l.cause != "" && len(l.nodes) == 0 {
 		return locks + lost + stillRunning(l.locks) + " (" + l.cause + " " + ago + ")"
 	}
@@ -144,7 +144,7 @@ const lossWidth = 77
 // howLost says how a lock was last lost. No event names the cause in a saved document, or if only a trace saw the loss.
 func howLost(l *inspect.Lock) text.Safe {
 	for _, e := range slices.Backward(l.History) {
-		if e.Forgotten() || e.SurelyEvicted() {
+		if e.Forgotten() || e.CertainlyEvicted() {
 			return Prose(e.Why().Loss())
 		}
 	}

@@ -109,7 +109,7 @@ func Servers(t inspect.Target, l *inspect.Lock, single bool, most int) text.Safe
 // "release". It only has to make a person stop and read, so locks may share it, and the token does not matter.
 // Of a key that may be data it is the whole name, if that can be typed.
 func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
-	if !l.SureWithoutGlob() && typeable(l.ID.Key) {
+	if !l.IsCertainWithoutGlob() && typeable(l.ID.Key) {
 		return l.ID.Key, "the full name"
 	}
 
@@ -133,7 +133,7 @@ func WholeNames(l *inspect.Lock) (names []string) {
 	if l.ID.Key != "" {
 		names = append(names, l.ID.Key)
 	}
-	if l.SureWithoutGlob() && l.Resource != "" {
+	if l.IsCertainWithoutGlob() && l.Resource != "" {
 		names = append(names, l.Resource)
 	}
 	return names

@@ -39,7 +39,7 @@ func Stated(l *inspect.Lock, now time.Time) text.Safe {
 		stated = statementFor(l.ID.Key, &leaders) + ", and " + statementFor(l.ID.Key, &limit)
 	}
 	switch {
-	case l.State == inspect.Held && !l.Sure() && l.Stated.IsJob():
+	case l.State == inspect.Held && !l.IsCertain() && l.Stated.IsJob():
 		return stated + "; not checked, since the key is only a possible lock"
 	case l.Standing(now) == inspect.AgeUnknown:
 		return stated + "; the age of this hold is " + UncertainAge(l.Age(now))

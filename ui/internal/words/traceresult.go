@@ -13,7 +13,7 @@ import (
 // What MONITOR samples have shown of holders and waiters.
 
 // Certainty is the confidence in a traced client.
-func Certainty(c inspect.HeardClient) text.Safe {
+func Certainty(c inspect.TracedClient) text.Safe {
 	if c.Certain {
 		return "confirmed"
 	}
@@ -21,37 +21,37 @@ func Certainty(c inspect.HeardClient) text.Safe {
 }
 
 // ClientHost is a client's IP address. Clients on the server's own host differ only by their port.
-func ClientHost(c inspect.HeardClient) text.Safe {
+func ClientHost(c inspect.TracedClient) text.Safe {
 	return lockdesc.Host(c)
 }
 
 // ClientNames is what CLIENT LIST says of a client, "" if nothing.
-func ClientNames(c inspect.HeardClient) text.Safe {
+func ClientNames(c inspect.TracedClient) text.Safe {
 	const longest = 40
 	return Join(", ", text.CleanMax(c.Library, longest), onlyIf(c.User != "", "user="+text.CleanMax(c.User, longest)),
 		onlyIf(c.Name != "", "name="+text.CleanMax(c.Name, longest)))
 }
 
 // ClientText is all that is known of a client, after its address.
-func ClientText(c inspect.HeardClient, now time.Time) text.Safe {
+func ClientText(c inspect.TracedClient, now time.Time) text.Safe {
 	return Join("; ", clientSummary(c, now), onlyIf(c.Count > 1, Number(c.Count)+" waiters"), ClientNames(c))
 }
 
-func clientSummary(c inspect.HeardClient, now time.Time) text.Safe {
+func clientSummary(c inspect.TracedClient, now time.Time) text.Safe {
 	return Certainty(c) + ", seen " + Coarse(now, c.At) + " ago" + onlyIf(c.Closed, "; connection closed")
 }
 
 // holderSummary fits beside an address at 80 columns. Pools and proxies close the connections of running holders.
-func holderSummary(c inspect.HeardClient, now time.Time) text.Safe {
+func holderSummary(c inspect.TracedClient, now time.Time) text.Safe {
 	if c.Closed {
 		return Certainty(c) + "; disconnected, may still be running"
 	}
 	return clientSummary(c, now)
 }
 
-// HeardFrom is the traced address of a holder. It is empty for a lock that was not sampled.
-func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
-	c, named := l.HeardHolder(o.Token)
+// TracedFrom is the traced address of a holder. It is empty for a lock that was not sampled.
+func TracedFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
+	c, named := l.TracedHolder(o.Token)
 	switch {
 	case named:
 		return Fact{
@@ -61,10 +61,10 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 			Short: "(" + holderSummary(c, now) + ")",
 			Text:  "(" + ClientText(c, now) + ")" + onlyIf(c.Closed, "; the holder may still be running"),
 		}
-	case l.Heard == nil || l.State == inspect.Expired:
+	case l.TraceResult == nil || l.State == inspect.Expired:
 		return Fact{}
 	}
-	last := "unknown (last MONITOR sample " + Coarse(now, l.Heard.At) + " ago)"
+	last := "unknown (last MONITOR sample " + Coarse(now, l.TraceResult.At) + " ago)"
 	queued := onlyIf(l.Habits.Enqueued, ": the client that queued the job may not be the one running it")
 	return Fact{Kind: FactAddress, Label: "address", Short: last, Text: last + queued}
 }
@@ -74,8 +74,8 @@ func LikelyWaiters(l *inspect.Lock) int { return lockdesc.WaitersOf(l).Likely }
 
 // tracedWaiting is the fact about waiters, if samples show more than the lock does.
 func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
-	h := l.Heard
-	fromLibrary := l.Waiters.Known && !l.WaitersHeard()
+	h := l.TraceResult
+	fromLibrary := l.Waiters.Known && !l.WaitersAreTraced()
 	waiters := lockdesc.WaitersOf(l)
 	if h == nil || fromLibrary || waiters.Waiting == lockdesc.WaitersOutdated {
 		return f, false
@@ -116,9 +116,9 @@ func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	return Fact{Label: "waiters", Text: from(named), Short: from(1)}, true
 }
 
-// HeardActivity summarizes the trace of a lock, "" if there are none.
-func HeardActivity(l *inspect.Lock, now time.Time) text.Safe {
-	h := l.Heard
+// TracedActivity summarizes the trace of a lock, "" if there are none.
+func TracedActivity(l *inspect.Lock, now time.Time) text.Safe {
+	h := l.TraceResult
 	if h == nil {
 		return ""
 	}
@@ -131,20 +131,20 @@ func HeardActivity(l *inspect.Lock, now time.Time) text.Safe {
 func (b Briefing) traceHint(l *inspect.Lock) text.Safe {
 	gone := l.State == inspect.Expired && !l.Hot()
 	outage := l.State == inspect.Unknown && l.Votes.Unreachable > 0 // the nodes come first
-	canTrace := b.Samples && l.OnRedis() && l.Sure()
+	canTrace := b.Samples && l.OnRedis() && l.IsCertain()
 	if !canTrace || gone || outage {
 		return ""
 	}
 
 	o, _ := l.Holder()
-	_, named := l.HeardHolder(o.Token)
+	_, named := l.TracedHolder(o.Token)
 	// Only an acquire or a renewal shows the holder. A lock that is lost or has no TTL gets neither.
 	seesHolder := (!l.Expiry.Never || l.Hot()) && findingOf(l, evidence.FindingLost) == nil
 	holder := o.Called() == "" && !named && seesHolder
-	waiters := !l.Waiters.Known && l.Heard == nil
+	waiters := !l.Waiters.Known && l.TraceResult == nil
 	whom := "the " + onlyIf(l.Retaken(), "current ") + "holder"
 	switch {
-	case holder && l.Heard != nil:
+	case holder && l.TraceResult != nil:
 		return onlyIf(!l.Hot(), "Press o to identify the next holder.")
 	case holder:
 		return "Press o to find " + whom + onlyIf(waiters, " and waiters") + "."

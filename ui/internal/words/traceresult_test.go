@@ -12,10 +12,10 @@ import (
 func TestEachFormOfAClosedConnectionSaysThatTheHolderMayRun(t *testing.T) {
 	at := time.Unix(1e9, 0)
 	owner := inspect.Owner{Token: "0b1f6c1e-7425-40de-944b-e07fc1f90ae7", Holds: true}
-	client := inspect.HeardClient{Addr: "10.0.0.9:1", Token: owner.Token, Certain: true, Closed: true, At: at}
+	client := inspect.TracedClient{Addr: "10.0.0.9:1", Token: owner.Token, Certain: true, Closed: true, At: at}
 	l := &inspect.Lock{State: inspect.Held, Owners: []inspect.Owner{owner}}
-	l.Heard = &inspect.Heard{At: at, Holders: []inspect.HeardClient{client}}
-	fact := HeardFrom(l, owner, at)
+	l.TraceResult = &inspect.TraceResult{At: at, Holders: []inspect.TracedClient{client}}
+	fact := TracedFrom(l, owner, at)
 	for _, form := range []text.Safe{fact.Text, fact.Short} {
 		if !strings.Contains(string(form), "may still be running") {
 			t.Errorf("got %q", form)

@@ -61,7 +61,7 @@ func TestTheOwnerIsTheHolderAsTheScreenShowsIt(t *testing.T) {
 		l := clitest.Lock("lock:a", clitest.Never, c.token)
 		l.Owners[0].Name = c.name
 		if c.addr != "" {
-			l.Heard = &inspect.Heard{Holders: []inspect.HeardClient{{Addr: c.addr, Token: c.token, Certain: true}}}
+			l.TraceResult = &inspect.TraceResult{Holders: []inspect.TracedClient{{Addr: c.addr, Token: c.token, Certain: true}}}
 		}
 		lines, raw := loggedLines(t, l, "")
 		for _, rec := range lines {

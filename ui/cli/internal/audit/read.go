@@ -35,8 +35,8 @@ type Trail struct {
 	unreadable int              // lines
 }
 
-// Note returns a warning if lines could not be read, or else nothing.
-func (t Trail) Note() text.Safe {
+// Warning says how many lines could not be read. It is empty if all could.
+func (t Trail) Warning() text.Safe {
 	if t.unreadable == 0 {
 		return ""
 	}

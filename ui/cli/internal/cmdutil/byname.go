@@ -65,7 +65,9 @@ func storedWithName(locks []*inspect.Lock, name, wholeKey string) []*inspect.Loc
 
 // IsLockByItself reports whether a key is a lock without a glob, or has a lock word. A key such as locksmith is
 // neither, although a search for smith makes a lock of any token in it.
-func IsLockByItself(l *inspect.Lock) bool { return l.SureWithoutGlob() || dialect.SaysLock(l.ID.Key) }
+func IsLockByItself(l *inspect.Lock) bool {
+	return l.IsCertainWithoutGlob() || dialect.SaysLock(l.ID.Key)
+}
 
 // AssumeLocks says that some globs stand for a key that the user has asked about, and must not unmask its value.
 // Call it before adding them to the scan. A glob that the user has also given keeps its effect.

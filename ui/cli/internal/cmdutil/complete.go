@@ -67,7 +67,7 @@ func (f *Factory) lockKeys(ctx context.Context, prefix string) ([]string, error)
 
 	var keys []string
 	for _, l := range s.Locks {
-		if !l.Sure() && !dialect.SaysLock(l.ID.Key) {
+		if !l.IsCertain() && !dialect.SaysLock(l.ID.Key) {
 			continue // it may be listed only because the typed letters were searched for
 		}
 		if key := l.ID.Key; plainArgument(key) && strings.HasPrefix(key, prefix) && len(keys) < maxCompletions {

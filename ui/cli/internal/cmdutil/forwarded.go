@@ -70,7 +70,7 @@ func (f *forwardedNodes) follow(ctx context.Context) {
 				identities[r.node.Addr()] = r.id
 			case kind == node.Forbidden || kind == node.Refused || errors.Is(r.err, node.ErrNoIdentity):
 				f.nodes = slices.DeleteFunc(f.nodes, func(n *node.Node) bool { return n == r.node })
-				f.ages.NoteUnidentified()
+				f.ages.MarkUnidentified()
 			}
 		}
 	}

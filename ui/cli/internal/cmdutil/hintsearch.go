@@ -16,7 +16,7 @@ func (f *Factory) SearchForHint(ctx context.Context, c *Connection, globs []stri
 	defer cancel()
 	s, _ := in.Look(ctx) // an incomplete search costs only the hint
 	for _, l := range s.Locks {
-		if l.Companion == nil && l.Sure() && IsStored(l) {
+		if l.Companion == nil && l.IsCertain() && IsStored(l) {
 			keys = append(keys, l.ID.Key)
 		}
 	}

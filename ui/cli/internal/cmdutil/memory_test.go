@@ -68,11 +68,11 @@ func wantTightLimit(t *testing.T) {
 func TestTightMemoryLastsFromManyLocksUntilTheEnd(t *testing.T) {
 	setOwnCollector(t)
 	var m TightMemory
-	m.NoteLocks(tightManyLocks - 1)
+	m.LimitFor(tightManyLocks - 1)
 	wantCollector(t, ownLimit, ownPercent)
-	m.NoteLocks(tightManyLocks)
+	m.LimitFor(tightManyLocks)
 	wantTightLimit(t)
-	m.NoteLocks(0)
+	m.LimitFor(0)
 	wantTightLimit(t)
 	m.End()
 	wantCollector(t, ownLimit, ownPercent)
@@ -81,9 +81,9 @@ func TestTightMemoryLastsFromManyLocksUntilTheEnd(t *testing.T) {
 func TestCommandsThatOverlapGiveTheMemorySettingsBack(t *testing.T) {
 	setOwnCollector(t)
 	var first, second TightMemory
-	first.NoteLocks(manyLocks)
+	first.LimitFor(manyLocks)
 	heapLimit.add(manyLocks)
-	second.NoteLocks(manyLocks)
+	second.LimitFor(manyLocks)
 	second.Cap()
 	first.End()
 	wantTightLimit(t)
@@ -99,7 +99,7 @@ func TestTheEnvironmentOverridesTightMemory(t *testing.T) {
 			setOwnCollector(t)
 			t.Setenv(variable, "off")
 			var m TightMemory
-			m.NoteLocks(manyLocks)
+			m.LimitFor(manyLocks)
 			wantCollector(t, ownLimit, ownPercent)
 			m.Cap()
 			wantCollector(t, cappedLimit, ownPercent)

@@ -63,8 +63,8 @@ func (p *scanProgress) show(line string) {
 	}
 }
 
-// noteScanProgress is [inspect.Config.ScanProgress].
-func (f *Factory) noteScanProgress(node string, percent int) {
+// showScanProgress is [inspect.Config.ScanProgress].
+func (f *Factory) showScanProgress(node string, percent int) {
 	p := f.scanProgress
 	p.mu.Lock()
 	defer p.mu.Unlock()

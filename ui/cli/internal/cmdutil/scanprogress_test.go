@@ -20,17 +20,17 @@ func TestOnlyALongScanOnATerminalShowsItsProgress(t *testing.T) {
 		f.Now = func() time.Time { return now }
 
 		end := f.scanProgress.begin(f)
-		f.noteScanProgress("n1", 0)
+		f.showScanProgress("n1", 0)
 		now = now.Add(quietScan)
-		f.noteScanProgress("n2", 0)
-		f.noteScanProgress("n1", 40)
-		f.noteScanProgress("n1", 40)
+		f.showScanProgress("n2", 0)
+		f.showScanProgress("n1", 40)
+		f.showScanProgress("n1", 40)
 		restore := f.scanProgress.hide()
-		f.noteScanProgress("n1", 50)
+		f.showScanProgress("n1", 50)
 		restore()
-		f.noteScanProgress("n2", 70)
+		f.showScanProgress("n2", 70)
 		end()
-		f.noteScanProgress("n1", 90)
+		f.showScanProgress("n1", 90)
 
 		var got []string
 		for line := range strings.FieldsFuncSeq(stderr.String(), func(r rune) bool { return r == '\r' }) {

@@ -64,17 +64,17 @@ func (t results) writeDetails(b *strings.Builder) {
 	writeMetrics(b, modes)
 
 	for _, m := range t.Modes {
-		note := func(s string) { fmt.Fprintf(b, "%s\n", wrapAt(m.Mode+": "+s, 2)) }
+		printNote := func(s string) { fmt.Fprintf(b, "%s\n", wrapAt(m.Mode+": "+s, 2)) }
 		info, _ := demo.Mode(m.Mode).Info()
 		isUnfenced := info.Locks() && !info.Fenced
 		if isUnfenced && m.LostUpdates > 0 && m.Sale == nil {
-			note("lost updates: a worker wrote after losing its lock, and the database does not check fencing tokens")
+			printNote("lost updates: a worker wrote after losing its lock, and the database does not check fencing tokens")
 		}
 		if m.Shortfall != "" && t.Weather == "" { // the default faults stall every lock
-			note(strings.TrimSuffix(m.Shortfall+": "+m.Why, ": "))
+			printNote(strings.TrimSuffix(m.Shortfall+": "+m.Why, ": "))
 		}
 		if len(m.Voided) > 0 {
-			note("its guarantee does not cover " + strings.Join(m.Voided, ", "))
+			printNote("its guarantee does not cover " + strings.Join(m.Voided, ", "))
 		}
 	}
 

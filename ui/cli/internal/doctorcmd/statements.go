@@ -26,7 +26,7 @@ func matchStatements(s *inspect.Snapshot) (all []statementMatches) {
 		for _, l := range s.Locks {
 			switch {
 			case l.Stated == nil, l.State == inspect.Expired, !statement.Matches(l.ID.Key):
-			case l.Sure():
+			case l.IsCertain():
 				m.Locks++
 			default:
 				m.Possible++

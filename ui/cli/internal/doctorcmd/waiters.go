@@ -123,7 +123,7 @@ func mergeWatched(s *inspect.Snapshot, watched map[string]*inspect.Lock) {
 
 	for i, l := range s.Locks {
 		later := watched[l.ID.Key]
-		if later == nil || !later.Sure() {
+		if later == nil || !later.IsCertain() {
 			continue
 		}
 		if showsMore(later) && (later.Demand().Any() || !leaking[dialect.GroupOf(l.ID.Key)]) {

@@ -28,8 +28,8 @@ type survivingJob struct {
 func startSurvivingJob(t *testing.T, script string, options ...string) survivingJob {
 	t.Helper()
 	limit := []string{"--bounding-set", "-kill", "--inh-caps", "-kill"}
-	probe := exec.Command("setpriv", slices.Concat(limit, []string{"--reuid", "65534", "true"})...)
-	if os.Getuid() != 0 || probe.Run() != nil {
+	trial := exec.Command("setpriv", slices.Concat(limit, []string{"--reuid", "65534", "true"})...)
+	if os.Getuid() != 0 || trial.Run() != nil {
 		t.Skip("needs root and setpriv")
 	}
 	j := survivingJob{stderr: new(harness.Transcript)}

@@ -106,9 +106,9 @@ var places = map[string]func(l *inspect.Lock, text string){
 		quote(l, "Only "+dialect.Quote(text)+", the first in the queue, can acquire it.")
 	},
 	"client": func(l *inspect.Lock, text string) {
-		c := inspect.HeardClient{Addr: "10.0.0.7:5000", User: text, Name: text, Library: text, Certain: true, At: clitest.Now}
-		l.Heard = &inspect.Heard{At: clitest.Now, Holders: []inspect.HeardClient{c}, Waiters: []inspect.HeardClient{c}}
-		l.Heard.Holders[0].Token = l.Owners[0].Token
+		c := inspect.TracedClient{Addr: "10.0.0.7:5000", User: text, Name: text, Library: text, Certain: true, At: clitest.Now}
+		l.TraceResult = &inspect.TraceResult{At: clitest.Now, Holders: []inspect.TracedClient{c}, Waiters: []inspect.TracedClient{c}}
+		l.TraceResult.Holders[0].Token = l.Owners[0].Token
 	},
 	"another key": func(l *inspect.Lock, text string) {
 		l.Companions = []inspect.Companion{{Key: "queue:" + text, Of: l.ID.Key}}

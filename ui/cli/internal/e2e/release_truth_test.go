@@ -42,7 +42,7 @@ func TestDataUnderAPrefixWithoutALockWord(t *testing.T) {
 	s.Do(one, "SET", "orders:1003:assignee", "w1", "EX", 3600)
 	s.Do(one, "SET", "orders:42", harness.UniqueToken, "EX", 3600)
 	if e := s.Run("ls", "--prefix", "orders:"); strings.Count(e.Out, "PERHAPS") != 2 || strings.Count(e.Out, "HELD ") != 1 {
-		t.Errorf("only orders:42 is a sure lock:\n%s", e.Out)
+		t.Errorf("only orders:42 is a certain lock:\n%s", e.Out)
 	}
 	harness.WantCode(t, s.Run("ls", "--prefix", "orders:", "--fail-on", "no-expiry"), exit.OK)
 	harness.WantCode(t, s.Run("ls", "--prefix", "orders:", "orders:10*", "--fail-on", "no-expiry"), exit.Trouble)

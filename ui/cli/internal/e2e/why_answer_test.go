@@ -293,7 +293,7 @@ func deadlockTraced(r who.Report) bool {
 // polledAsLock awaits the poll after a trace has shown that a key is a lock.
 func polledAsLock(key string) harness.Awaited {
 	return func(r who.Report) bool {
-		isLock := func(l *inspect.Lock) bool { return l.ID.Key == key && l.Sure() }
+		isLock := func(l *inspect.Lock) bool { return l.ID.Key == key && l.IsCertain() }
 		return r.Polling != nil && slices.ContainsFunc(r.Polling.Last.Locks, isLock)
 	}
 }

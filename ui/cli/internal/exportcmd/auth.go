@@ -63,9 +63,9 @@ func (auth *serverAuth) handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		w.Header().Set("Cache-Control", "no-store")
-		probe := r.URL.Path == pathHealth || r.URL.Path == pathReady
+		isHealthCheck := r.URL.Path == pathHealth || r.URL.Path == pathReady
 		switch {
-		case auth.password != nil && !probe && !auth.authenticates(r):
+		case auth.password != nil && !isHealthCheck && !auth.authenticates(r):
 			w.Header().Set("WWW-Authenticate", `Basic realm="dlock", charset="UTF-8"`)
 			http.Error(w, "authentication required", http.StatusUnauthorized)
 		case auth.password == nil && auth.localOnly && !ownName(r.Host):

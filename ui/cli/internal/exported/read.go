@@ -316,9 +316,9 @@ func (e *Evidence) add(j *lock) {
 
 	if len(h.Key) <= maxKeyBytes {
 		if isComparable(h.Key, h.Token) {
-			e.noteWitness(h)
+			e.addWitness(h)
 		}
-		e.noteKey(h.Key, inspect.StatusName(cmp.Or(j.Status, string(inspect.StatusHeld))))
+		e.addKey(h.Key, inspect.StatusName(cmp.Or(j.Status, string(inspect.StatusHeld))))
 	}
 	if !e.isOfRedis() && len(j.HoldName) > 0 {
 		h.Token = string(j.HoldName)

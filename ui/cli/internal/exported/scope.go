@@ -45,8 +45,8 @@ func (e *Evidence) CheckMasked(own inspect.Statements) error {
 	return nil
 }
 
-// noteKey takes the keys in the order of the reply, so the worst locks get the room.
-func (e *Evidence) noteKey(key string, status inspect.StatusName) {
+// addKey takes the keys in the order of the reply, so the worst locks get the room.
+func (e *Evidence) addKey(key string, status inspect.StatusName) {
 	if status == inspect.StatusPerhaps || status == inspect.StatusData || e.target.Store != "" {
 		return
 	}

@@ -39,7 +39,7 @@ func idsOf(n inspect.NodeStatus) (ids []string) {
 	return ids
 }
 
-func (e *Evidence) noteWitness(h agecache.ReportedHold) {
+func (e *Evidence) addWitness(h agecache.ReportedHold) {
 	switch {
 	case isLasting(h.Since, h.Expiry, e.at) && e.lasting < maxWitnesses:
 		e.witnesses = slices.Insert(e.witnesses, 0, h.Key)

@@ -49,7 +49,7 @@ func lsAll(ctx context.Context, f *cmdutil.Factory, all []*lister, in cmdutil.Co
 	}
 	for i, d := range all {
 		if s := parts[i].Snapshot; ends[i] == nil {
-			d.noteMatches(s.Locks)
+			d.recordMatches(s.Locks)
 			ends[i] = d.endList(s, newListCounts(failOn).add(s))
 		}
 	}

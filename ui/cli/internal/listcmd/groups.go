@@ -37,7 +37,7 @@ func lsGroups(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections) e
 		held := make(map[string]heldLocks)
 		s, err = in[i].Stream(ctx, func(_ time.Time, locks []*inspect.Lock) error {
 			for _, l := range locks {
-				if l.State != inspect.Held || !l.Sure() {
+				if l.State != inspect.Held || !l.IsCertain() {
 					continue
 				}
 				one := heldLocks{all: 1}

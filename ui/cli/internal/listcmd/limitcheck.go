@@ -43,14 +43,14 @@ func (c *limitCheck) Look(ctx context.Context) (inspect.Snapshot, error) {
 		c.values = c.state.CheckedValues(s.Target.DB, c.scope(s.Statements))
 	}
 	if !errors.Is(err, inspect.ErrTooMany) { // a Stream follows
-		c.note(s.At, s.Locks)
+		c.checkLocks(s.At, s.Locks)
 	}
 	return s, err
 }
 
 func (c *limitCheck) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
 	return c.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
-		c.note(at, locks)
+		c.checkLocks(at, locks)
 		return emit(at, locks)
 	})
 }
@@ -68,20 +68,20 @@ func (c *limitCheck) scope(statements inspect.Statements) string {
 	return fmt.Sprintf("%q %q", c.f.Settings.Globs(), limited)
 }
 
-func (c *limitCheck) noteValue(now time.Time, l *inspect.Lock) {
+func (c *limitCheck) checkValue(now time.Time, l *inspect.Lock) {
 	limit, isLimited := l.Stated.Limit()
-	if c.values == nil || !isLimited || !l.OnRedis() || !l.Sure() {
+	if c.values == nil || !isLimited || !l.OnRedis() || !l.IsCertain() {
 		return
 	}
-	isUnchanged := c.values.Note(l, now) > limit
+	isUnchanged := c.values.Record(l, now) > limit
 	if isUnchanged && !l.Muted && l.Standing(now) != inspect.PastLimit {
 		c.unchanged.add(l.ID.Key)
 	}
 }
 
-func (c *limitCheck) note(now time.Time, locks []*inspect.Lock) {
+func (c *limitCheck) checkLocks(now time.Time, locks []*inspect.Lock) {
 	for _, l := range locks {
-		c.noteValue(now, l)
+		c.checkValue(now, l)
 		if l.Muted || l.Standing(now) != inspect.AgeUnknown {
 			continue
 		}

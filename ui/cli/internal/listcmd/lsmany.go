@@ -33,7 +33,7 @@ func (r *lister) lsMany(
 	}
 	s, err := in.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
 		counts.add(inspect.Snapshot{At: at, Locks: locks, Scan: begun.Scan})
-		r.noteMatches(locks)
+		r.recordMatches(locks)
 		list.Add(at, locks)
 		return nil
 	})

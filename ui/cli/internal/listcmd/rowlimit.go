@@ -22,8 +22,8 @@ type shorteningInspector struct {
 	cmdutil.Inspector
 	// failOn has the words of a check, whose table needs only the problems. A plain one has all chosen keys.
 	failOn []string
-	// noteLocks gets the locks before any is left out.
-	noteLocks func([]*inspect.Lock)
+	// onLocks gets the locks before any is left out.
+	onLocks func([]*inspect.Lock)
 
 	scan    inspect.Progress // of the Look, which a Stream follows if there are very many locks
 	rows    map[string]int   // by group
@@ -61,7 +61,7 @@ func (n *shorteningInspector) reset() {
 
 // keep prefers the oldest locks of a group, since one of those may be stuck.
 func (n *shorteningInspector) keep(now time.Time, locks []*inspect.Lock) []*inspect.Lock {
-	n.noteLocks(locks)
+	n.onLocks(locks)
 	since := make(map[*inspect.Lock]time.Time, len(locks))
 	for _, l := range locks {
 		since[l] = cmp.Or(l.Age(now).Since(), now)
@@ -93,7 +93,7 @@ func (n *shorteningInspector) admit(l *inspect.Lock) bool {
 		return true
 	}
 	n.omitted[group]++
-	if l.Sure() {
+	if l.IsCertain() {
 		n.omittedLocks++
 	} else {
 		n.omittedPossible++

@@ -24,7 +24,7 @@ func savedRelease(pg *output.Page, l *inspect.Lock) {
 	}
 	// A file does not say whether only the exporter's globs have made a lock of the key.
 	isLockByItself := dialect.SaysLock(l.ID.Key) || l.Confidence == dialect.Certain
-	mayBeData := !isLockByItself || !l.Sure() || policy.MayBePrivate(l)
+	mayBeData := !isLockByItself || !l.IsCertain() || policy.MayBePrivate(l)
 	commands := cmdline.ReleaseSaved(l, mayBeData && l.Type == "string")
 	if len(commands) == 0 {
 		return

@@ -30,8 +30,8 @@ type awaitingInspector struct {
 	nodes  *cmdutil.Connection
 	failOn []string
 	scan   inspect.Progress // of the Look, which a Stream follows if there are very many locks
-	// noteEnd gets the key of each hold that is left out.
-	noteEnd func(key string)
+	// onEnd gets the key of each hold that is left out.
+	onEnd func(key string)
 }
 
 func (n *awaitingInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
@@ -107,7 +107,7 @@ func (n *awaitingInspector) await(ctx context.Context, awaited awaitedHolds, loc
 	ended := n.awaitEnds(ctx, awaited)
 	locks = ended.deleteFrom(locks)
 	for key := range ended {
-		n.noteEnd(key)
+		n.onEnd(key)
 	}
 	maps.DeleteFunc(awaited, func(key string, _ *inspect.Lock) bool { return ended[key] != nil })
 	later := n.askExporterAgain(ctx, slices.Sorted(maps.Keys(awaited)))
@@ -122,7 +122,7 @@ func (n *awaitingInspector) await(ctx context.Context, awaited awaitedHolds, loc
 		case l == nil || awaited[first.ID.Key] == nil:
 			updated = append(updated, first)
 		case hasEnded(first, l):
-			n.noteEnd(first.ID.Key)
+			n.onEnd(first.ID.Key)
 		case l.State != inspect.Held: // a failed read does not replace a complete one
 			updated = append(updated, first)
 		default:
@@ -171,7 +171,7 @@ func (n *awaitingInspector) awaitEnds(ctx context.Context, awaited awaitedHolds)
 	watching, stop := context.WithTimeout(ctx, shortHold)
 	defer stop()
 	ended = make(awaitedHolds)
-	noteEnds := func(locks []*inspect.Lock) {
+	recordEnds := func(locks []*inspect.Lock) {
 		for _, later := range locks {
 			first := awaited[later.ID.Key]
 			if first != nil && hasEnded(first, later) {
@@ -181,10 +181,10 @@ func (n *awaitingInspector) awaitEnds(ctx context.Context, awaited awaitedHolds)
 	}
 	hasScanned := false
 	_ = only.Watch(watching, func(s inspect.Snapshot) { // it ends with its context
-		noteEnds(s.Locks)
+		recordEnds(s.Locks)
 		if !hasScanned && !s.Blind() {
 			hasScanned = true
-			noteEnds(getUnlisted(watching, only, keys, s))
+			recordEnds(getUnlisted(watching, only, keys, s))
 		}
 		if len(ended) == len(awaited) {
 			stop()

@@ -62,7 +62,7 @@ func recallVerdicts(f *cmdutil.Factory, in cmdutil.Connections) (warn func()) {
 func (r *recallingInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
 	s, err := r.Inspector.Look(ctx)
 	s.Locks = r.recall(s.At, s.Locks)
-	r.noteUnlisted(s, err)
+	r.addUnlisted(s, err)
 	return s, err
 }
 
@@ -78,7 +78,7 @@ func (r *recallingInspector) Stream(
 	s, err := r.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
 		return emit(at, r.recall(at, locks))
 	})
-	r.noteUnlisted(s, err)
+	r.addUnlisted(s, err)
 	return s, err
 }
 
@@ -113,8 +113,8 @@ func (r *recallingInspector) overlapsOf(db int) *cmdutil.OverlapNotes {
 	return r.overlaps
 }
 
-// noteUnlisted follows a list of all locks.
-func (r *recallingInspector) noteUnlisted(s inspect.Snapshot, err error) {
+// addUnlisted follows a list of all locks.
+func (r *recallingInspector) addUnlisted(s inspect.Snapshot, err error) {
 	if err == nil {
 		r.overlapsOf(s.Target.DB).AddUnlisted(s.At)
 	}

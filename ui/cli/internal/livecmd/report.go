@@ -76,7 +76,7 @@ func addReport(f *cmdutil.Factory, b *bytes.Buffer, r *record.Recording, name, g
 	if f.Deployment != "" {
 		name = f.Deployment + " in " + name
 	}
-	notes := []shared.Text{shared.Own(gone), shared.Own(output.Overlap(r)), shared.Own(audit.Note())}
+	notes := []shared.Text{shared.Own(gone), shared.Own(output.Overlap(r)), shared.Own(audit.Warning())}
 	if len(f.Settings.Mute) > 0 { // a glob can be a whole key, since dlock suggests the pattern of a group
 		notes = append(notes, shared.Own("Unconfirmed alarms are muted for ").Then(shared.Globs(f.Settings.Mute...)))
 	}
@@ -94,7 +94,7 @@ func readAudit(f *cmdutil.Factory) (t audit.Trail, err error) {
 	if t, err = audit.Read(f.Context, name, f.Deployment); err != nil {
 		return t, err
 	}
-	if note := t.Note(); note != "" {
+	if note := t.Warning(); note != "" {
 		f.Warnf("%s", note)
 	}
 	return t, nil

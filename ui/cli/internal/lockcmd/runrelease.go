@@ -43,7 +43,7 @@ func (r *run) awaitRelease(ctx context.Context) error {
 		case err := <-result:
 			return err
 		case s := <-r.signals:
-			noteSignal(r.Factory, s)
+			recordInterrupt(r.Factory, s)
 			if slices.Contains(procgroup.EndSignals, s) {
 				cancel()
 			}

@@ -152,12 +152,12 @@ func (g *Log) logWorstFirst(s *inspect.Snapshot, due []*problem) {
 		}
 		identity, details := p.describe(s)
 		if g.out.writeStart(s.At, slices.Concat(identity, details), &p.isDeferred) {
-			p.noteLogged(identity)
+			p.markLogged(identity)
 		}
 	}
 }
 
-func (p *problem) noteLogged(identity []slog.Attr) {
+func (p *problem) markLogged(identity []slog.Attr) {
 	isWorse := func(s inspect.Status) bool { return s.Rank() < p.Status.Rank() }
 	if !slices.ContainsFunc(p.logged, isWorse) {
 		p.identity = identity

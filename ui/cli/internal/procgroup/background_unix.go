@@ -98,7 +98,7 @@ func (g *Group) checkRecipients() {
 		if startOf(pid) == r.started {
 			status = collect(pid)
 		}
-		g.noteExit(pid, status)
+		g.recordExit(pid, status)
 	}
 }
 
@@ -111,8 +111,8 @@ func collect(pid int) *syscall.WaitStatus {
 	return &status
 }
 
-// noteExit takes the status of an orphan, which is nil where this program adopts none.
-func (g *Group) noteExit(pid int, status *syscall.WaitStatus) {
+// recordExit takes the status of an orphan, which is nil where this program adopts none.
+func (g *Group) recordExit(pid int, status *syscall.WaitStatus) {
 	r := g.recipients[pid]
 	if r == nil {
 		return

@@ -44,7 +44,7 @@ func familyOf(rows []row, isAlone bool) (*family, []procStat) {
 		listed = append(listed, r.stat())
 	}
 	f := newFamily(nil, "")
-	f.probes = probes{
+	f.processQueries = processQueries{
 		hasMark:     func(pid int) bool { return byID[pid].marked },
 		pipeUse:     func(pid int) pipeUse { return byID[pid].pipe },
 		isForbidden: func(pid int) bool { return byID[pid].forbidden },

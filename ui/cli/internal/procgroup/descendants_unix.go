@@ -49,16 +49,16 @@ func (p process) signal(s syscall.Signal) {
 	}
 }
 
-// probes read what a list of processes does not show. Tests replace them.
-type probes struct {
+// processQueries read what a list of processes does not show. Tests replace them.
+type processQueries struct {
 	hasMark     func(pid int) bool
 	pipeUse     func(pid int) pipeUse
 	isForbidden func(pid int) bool
 	isOwnChild  func(pid int) bool // this program has started it
 }
 
-func systemProbes(pipe *workPipe, mark string) probes {
-	return probes{
+func systemQueries(pipe *workPipe, mark string) processQueries {
+	return processQueries{
 		hasMark:     func(pid int) bool { return mark != "" && slices.Contains(environmentOf(pid), mark) },
 		pipeUse:     pipe.useBy,
 		isForbidden: isForbidden,
@@ -68,7 +68,7 @@ func systemProbes(pipe *workPipe, mark string) probes {
 
 // family finds the descendants of a command. The session proves nothing, since it also has the caller's shell.
 type family struct {
-	probes
+	processQueries
 	command     process
 	session     int
 	callerGroup int // the process group of dlock
@@ -85,7 +85,7 @@ type family struct {
 func newFamily(pipe *workPipe, mark string) *family {
 	session, _ := unix.Getsid(0) // cannot fail for this process
 	return &family{
-		probes:         systemProbes(pipe, mark),
+		processQueries: systemQueries(pipe, mark),
 		session:        session,
 		callerGroup:    unix.Getpgrp(),
 		adopter:        os.Getpid(),

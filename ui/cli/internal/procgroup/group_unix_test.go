@@ -41,7 +41,7 @@ func TestOnlyAQuickRepetitionIsTheSameSIGTERM(t *testing.T) {
 		{190 * ms, false},
 		{300 * ms, true}, // a repetition does not extend the time
 	} {
-		if g.noteTerm(began.Add(c.after)) != c.isNew {
+		if g.recordTerm(began.Add(c.after)) != c.isNew {
 			t.Errorf("after %v: want a new signal: %v", c.after, c.isNew)
 		}
 	}

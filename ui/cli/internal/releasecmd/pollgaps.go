@@ -13,8 +13,8 @@ type pollGaps struct {
 	longest time.Duration
 }
 
-// note takes the progress of a poll that ended at a time.
-func (g *pollGaps) note(scan inspect.Progress, at time.Time) {
+// recordPoll takes the progress of a poll that ended at a time.
+func (g *pollGaps) recordPoll(scan inspect.Progress, at time.Time) {
 	switch {
 	case scan.Tracking && scan.Untracked == "":
 		g.advance(at)

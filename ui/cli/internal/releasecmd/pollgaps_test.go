@@ -23,7 +23,7 @@ func TestTheLongestGapInThePollsForNewHolds(t *testing.T) {
 	} {
 		gaps := pollGaps{last: start}
 		for elapsed := c.interval; elapsed < length; elapsed += c.interval {
-			gaps.note(c.scan, start.Add(elapsed))
+			gaps.recordPoll(c.scan, start.Add(elapsed))
 		}
 		gaps.advance(start.Add(length))
 		if gaps.longest != c.want {

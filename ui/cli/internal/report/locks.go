@@ -57,7 +57,7 @@ func worstStatus(l record.LockSummary) inspect.Status {
 	case l.Forgotten || evicted(l):
 		return inspect.Status{
 			Name:        inspect.StatusLost,
-			Unconfirmed: (!l.Forgotten || l.LossUnconfirmed) && !surelyEvicted(l),
+			Unconfirmed: (!l.Forgotten || l.LossUnconfirmed) && !certainlyEvicted(l),
 		}
 	case l.Count > 0:
 		return inspect.Status{Name: inspect.StatusHeld}

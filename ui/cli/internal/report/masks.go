@@ -87,7 +87,7 @@ func (m masks) sentence(masked shared.Text, most int) string {
 
 // prose is what an operator, a server or dlock itself has said about a key, or about none if that is "".
 func (r report) prose(key, raw string) string {
-	return r.masks.sentence(r.masks.lock(key).Note(raw), 300)
+	return r.masks.sentence(r.masks.lock(key).FreeText(raw), 300)
 }
 
 // holdOutcome may have the note of an earlier version, which can quote a client.

@@ -103,7 +103,7 @@ func (r report) shortWaits(s *record.Summary) {
 		r.shortWait(s, &w)
 	}
 	more := s.WaitCount - len(firstFew(s.Waits))
-	isCertainWaiter := func(u record.HeardUse) bool { return !u.Holder && u.Certain }
+	isCertainWaiter := func(u record.TracedUse) bool { return !u.Holder && u.Certain }
 	switch {
 	case more > 0:
 		r.line("* Not listed here: %s", output.Count(more, "shorter wait"))
@@ -193,8 +193,8 @@ func flushed(l record.LockSummary) bool {
 	return slices.ContainsFunc(l.Holds, func(h record.Hold) bool { return ending(h).Why().Has(inspect.CauseFlushed) })
 }
 
-func surelyEvicted(l record.LockSummary) bool {
-	return slices.ContainsFunc(l.Holds, func(h record.Hold) bool { return ending(h).SurelyEvicted() })
+func certainlyEvicted(l record.LockSummary) bool {
+	return slices.ContainsFunc(l.Holds, func(h record.Hold) bool { return ending(h).CertainlyEvicted() })
 }
 
 func (r report) holdEnd(h record.Hold) string {
@@ -285,9 +285,9 @@ func (r report) shortLosses(s *record.Summary) {
 	unlisted := slices.ContainsFunc(s.Locks, func(l record.LockSummary) bool {
 		return l.Count > len(l.Holds) && !evicted(l)
 	})
-	r.losses(s, "evicted", s.Missed > 0 || unlisted, surelyEvicted)
+	r.losses(s, "evicted", s.Missed > 0 || unlisted, certainlyEvicted)
 	r.losses(s, "possibly evicted", s.Missed > 0 || unlisted, func(l record.LockSummary) bool {
-		return evicted(l) && !surelyEvicted(l)
+		return evicted(l) && !certainlyEvicted(l)
 	})
 }
 

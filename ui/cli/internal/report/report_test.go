@@ -204,7 +204,7 @@ func TestTheSummaryBeginsWithTheWorstProblem(t *testing.T) {
 func TestTheSummaryHasEachProblemOnceAndBeforeHealthyWaits(t *testing.T) {
 	from, to := clitest.Now, clitest.Now.Add(10*time.Minute)
 	hold := record.Hold{Owner: "web-1", From: from, To: to}
-	waiter := inspect.HeardClient{Addr: "10.0.0.1:4711", Certain: true}
+	waiter := inspect.TracedClient{Addr: "10.0.0.1:4711", Certain: true}
 	s := &record.Summary{
 		Locks: []record.LockSummary{
 			{Key: "lost", Count: 1, Forgotten: true},
@@ -219,7 +219,7 @@ func TestTheSummaryHasEachProblemOnceAndBeforeHealthyWaits(t *testing.T) {
 		},
 		Shortages: []record.Shortage{{From: from, To: to, Of: 1, Needed: 1}},
 		Waits:     []record.Wait{{Key: "busy", Most: 1}},
-		Heard:     []record.HeardUse{{Key: "busy", HeardClient: waiter}, {Key: "stuck", HeardClient: waiter}},
+		Heard:     []record.TracedUse{{Key: "busy", TracedClient: waiter}, {Key: "stuck", TracedClient: waiter}},
 	}
 	var b bytes.Buffer
 	Write(&b, "a.rec", nil, s, false)

@@ -26,7 +26,7 @@ func (r report) shortTracedClients(s *record.Summary, stuck map[string]bool) {
 	groups := partition(keys, func(key string) shared.Text { return groupOf(s, key) })
 	for _, same := range firstFew(groups) {
 		key := same[0]
-		waiters := tracedHosts(s, func(u record.HeardUse) bool { return u.Key == key && !u.Holder })
+		waiters := tracedHosts(s, func(u record.TracedUse) bool { return u.Key == key && !u.Holder })
 		r.line("* **Clients were seen waiting for %s**: %s%s", keyInMarkdown(key), waiters, r.longestHold(s, key))
 		r.moreInGroup(s, key, len(same)-1, "more such lock")
 	}
@@ -34,13 +34,13 @@ func (r report) shortTracedClients(s *record.Summary, stuck map[string]bool) {
 }
 
 // tracedHosts lists the first few hosts of the selected clients that a trace has confirmed.
-func tracedHosts(s *record.Summary, selected func(record.HeardUse) bool) string {
+func tracedHosts(s *record.Summary, selected func(record.TracedUse) bool) string {
 	var hosts []string
 	for _, u := range s.Heard {
 		if !u.Certain || !selected(u) {
 			continue
 		}
-		host := own(words.ClientHost(u.HeardClient))
+		host := own(words.ClientHost(u.TracedClient))
 		if !slices.Contains(hosts, host) {
 			hosts = append(hosts, host)
 		}
@@ -60,7 +60,7 @@ func (r report) longestHold(s *record.Summary, key string) string {
 	}
 	h := s.Locks[i].Longest
 	holder := r.client(key, h.Owner, h.Token)
-	hosts := tracedHosts(s, func(u record.HeardUse) bool {
+	hosts := tracedHosts(s, func(u record.TracedUse) bool {
 		isDuringHold := u.From.Before(h.To) && !u.At.Before(h.From)
 		isItsHolder := u.Key == key && u.Holder && u.Token == h.Token
 		return isItsHolder && isDuringHold
@@ -73,16 +73,16 @@ func (r report) longestHold(s *record.Summary, key string) string {
 }
 
 // exampleClients returns a few holders and waiters of each group: first those of stuck locks, then those seen longest.
-func exampleClients(s *record.Summary) []record.HeardUse {
+func exampleClients(s *record.Summary) []record.TracedUse {
 	stuck := stuckKeys(s)
-	uses := slices.SortedStableFunc(slices.Values(s.Heard), func(a, b record.HeardUse) int {
+	uses := slices.SortedStableFunc(slices.Values(s.Heard), func(a, b record.TracedUse) int {
 		return cmp.Compare(b.At.Sub(b.From), a.At.Sub(a.From))
 	})
-	uses = moveToFront(uses, func(u record.HeardUse) bool { return stuck[u.Key] })
-	uses = examples(uses, func(u record.HeardUse) topic {
+	uses = moveToFront(uses, func(u record.TracedUse) bool { return stuck[u.Key] })
+	uses = examples(uses, func(u record.TracedUse) topic {
 		return topic{groupOf(s, u.Key), strconv.FormatBool(u.Holder)}
 	})
-	uses = slices.Concat(partition(uses, func(u record.HeardUse) string { return u.Key })...)
+	uses = slices.Concat(partition(uses, func(u record.TracedUse) string { return u.Key })...)
 	return uses[:min(maxEvents, len(uses))]
 }
 
@@ -100,12 +100,12 @@ func (r report) tracedClients(s *record.Summary) {
 		if u.Holder {
 			role = "holder of " + r.who(u.Key, "", u.Token)
 		}
-		about := inMarkdown(shared.ClientNames(u.HeardClient))
+		about := inMarkdown(shared.ClientNames(u.TracedClient))
 		if u.Closed {
 			about = strings.TrimPrefix(about+"; connection closed", "; ")
 		}
 		r.row(keyInMarkdown(u.Key), role, own(text.CleanMax(u.Addr, 60)),
-			string(words.Certainty(u.HeardClient)), r.clock(u.From), r.clock(u.At), about)
+			string(words.Certainty(u.TracedClient)), r.clock(u.From), r.clock(u.At), about)
 	}
 	r.more(len(shown), len(s.Heard))
 	if s.HeardCut {

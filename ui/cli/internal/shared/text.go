@@ -54,7 +54,7 @@ func Group(key, pattern string) Text {
 }
 
 // ClientNames is what CLIENT LIST says of a client, as far as that is plain.
-func ClientNames(c inspect.HeardClient) Text {
+func ClientNames(c inspect.TracedClient) Text {
 	var m dialect.Masker
 	c.User = m.Client(c.User)
 	c.Name = m.Client(c.Name)
@@ -80,8 +80,8 @@ func (l *Lock) Holder(token, name string) Holder {
 // Sentence is a text that may quote any client, such as a finding.
 func (l *Lock) Sentence(raw string) Text { return Text{l.masker.Sentence(raw)} }
 
-// Note is a text of an operator or a server, which may repeat the lock's key or its holders.
-func (l *Lock) Note(raw string) Text { return Text{l.masker.Note(raw)} }
+// FreeText is a text of an operator or a server, which may repeat the lock's key or its holders.
+func (l *Lock) FreeText(raw string) Text { return Text{l.masker.MaskFreeText(raw)} }
 
 // Holder is a client of a lock. Its Token may be a hash, and its Name is empty unless it is plain.
 type Holder struct{ Token, Name Text }

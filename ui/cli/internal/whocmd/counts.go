@@ -20,7 +20,7 @@ func (r result) countingKeys() (keys []string) {
 	}
 	for _, polled := range r.Polling.Last.Locks {
 		key := polled.ID.Key
-		mayBeCounter := !polled.Sure() && !slices.Contains(r.named, key)
+		mayBeCounter := !polled.IsCertain() && !slices.Contains(r.named, key)
 		if mayBeCounter || !diagnosis.OnlyCountsUp(polled) {
 			continue
 		}

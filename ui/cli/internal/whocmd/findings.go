@@ -122,8 +122,8 @@ func (p printer) coverage(globs []string) text.Safe {
 	elapsed := max(time.Millisecond, p.At.Sub(p.Began))
 	least := time.Duration(0)
 	for _, s := range p.Servers {
-		if s.Samples > 0 && (least == 0 || s.Heard < least) {
-			least = s.Heard
+		if s.Samples > 0 && (least == 0 || s.TracedFor < least) {
+			least = s.TracedFor
 		}
 	}
 	percent := min(100, 100*least/elapsed)

@@ -36,13 +36,13 @@ func (r *result) follow(ctx context.Context, j *runLog, in *cmdutil.Connection, 
 		Interval: time.Second,
 		Connected: func(first inspect.Snapshot) {
 			r.began = store.Now()
-			r.noteExisting(first.Locks...)
+			r.markExisting(first.Locks...)
 			j.openLog(r.began)
 			r.log = j.logName()
 			j.show(func(page *output.Page) { r.firstLine(page, first.Target, r.log) })
 		},
 		Update: func(latest who.Report) (bool, error) {
-			r.noteReport(latest)
+			r.markReported(latest)
 			w.update(latest, r.planned)
 			if j.mustStop() {
 				stop(errOutputClosed)

@@ -97,7 +97,7 @@ func stamp(at time.Time) string {
 type jsonServer struct {
 	Name      string  `json:"name"`
 	Addr      string  `json:"addr"`
-	HeardMS   int64   `json:"heard_ms"`
+	TracedMS  int64   `json:"heard_ms"`
 	Commands  int     `json:"commands"`
 	Bytes     int64   `json:"bytes"`
 	Throttled bool    `json:"throttled"`
@@ -109,7 +109,7 @@ type jsonLock struct {
 	DB              int            `json:"db"`
 	State           inspect.State  `json:"state"`
 	Node            string         `json:"node"`
-	HeardMS         int64          `json:"heard_ms"`
+	TracedMS        int64          `json:"heard_ms"`
 	Holders         []jsonHolder   `json:"holders"`
 	Waiters         []jsonWaiter   `json:"waiters"`
 	WaitedMS        int64          `json:"waited_ms"`
@@ -221,7 +221,7 @@ func newDocument(r result, secrets node.Secrets, complete bool) jsonReport {
 
 	for _, s := range r.Servers {
 		doc.Servers = append(doc.Servers, jsonServer{
-			document.Prose(s.Name), document.Prose(s.Addr), s.Heard.Milliseconds(), s.Commands, s.Bytes, s.Throttled,
+			document.Prose(s.Name), document.Prose(s.Addr), s.TracedFor.Milliseconds(), s.Commands, s.Bytes, s.Throttled,
 			document.Text(secrets.Redact(cmdutil.ErrorText(s.Err))),
 		})
 	}
@@ -244,7 +244,7 @@ func newLock(r result, l who.Lock) jsonLock {
 		DB:              l.DB,
 		State:           l.State.State,
 		Node:            document.Prose(l.Node),
-		HeardMS:         l.Heard.Milliseconds(),
+		TracedMS:        l.TracedFor.Milliseconds(),
 		Holders:         []jsonHolder{},
 		Waiters:         []jsonWaiter{},
 		Acquirers:       []jsonAcquirer{},

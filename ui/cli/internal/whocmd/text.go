@@ -112,7 +112,7 @@ func (p printer) servers(globs []string) {
 			server += ", node " + text.Clean(s.Name) + " of the Redlock,"
 		}
 		line := safef("Sampled %s for %s (%s elapsed): %s, %d kB.",
-			server, text.Latency(s.Heard), text.Latency(p.At.Sub(p.Began)),
+			server, text.Latency(s.TracedFor), text.Latency(p.At.Sub(p.Began)),
 			output.Count(s.Commands, "command"), (s.Bytes+999)/1000)
 		if s.Throttled {
 			line += " The server's traffic allows only short samples."
@@ -221,7 +221,7 @@ func (p printer) table() {
 }
 
 func rate(l who.Lock) text.Safe {
-	if l.Heard == 0 {
+	if l.TracedFor == 0 {
 		return "-"
 	} else if l.Acquisitions == 0 {
 		return "0"

@@ -145,7 +145,7 @@ type result struct {
 	existed map[string]bool
 }
 
-func (r *result) noteExisting(locks ...*inspect.Lock) {
+func (r *result) markExisting(locks ...*inspect.Lock) {
 	for _, l := range locks {
 		if cmdutil.IsStored(l) && !l.Has(inspect.Data) && slices.Contains(r.named, l.ID.Key) {
 			r.existed[l.ID.Key] = true
@@ -153,9 +153,9 @@ func (r *result) noteExisting(locks ...*inspect.Lock) {
 	}
 }
 
-func (r *result) noteReport(latest who.Report) {
+func (r *result) markReported(latest who.Report) {
 	for _, l := range latest.Locks {
-		r.noteExisting(l.State)
+		r.markExisting(l.State)
 	}
 }
 
@@ -306,11 +306,11 @@ func (r *result) sample(
 	if err != nil {
 		return who.Report{}, err
 	}
-	r.noteExisting(existing...)
+	r.markExisting(existing...)
 
 	status.Show("Sampling")
 	report, err := session.Sample(ctx, request, func(latest who.Report) {
-		r.noteReport(latest)
+		r.markReported(latest)
 		status.Show(progress(latest, who.MaxPatience))
 	})
 	switch refusal, isRefusal := errors.AsType[*who.Refusal](err); {

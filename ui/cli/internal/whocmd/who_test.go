@@ -29,7 +29,7 @@ func TestAfterAFailoverTheNewPrimaryDecidesTheResult(t *testing.T) {
 func TestANamedKeyThatHasExpiredIsKeptUnlessItWasData(t *testing.T) {
 	for flag, unused := range map[inspect.Flag]bool{inspect.Perhaps: false, inspect.Data: true} {
 		r := result{named: []string{"k"}, existed: make(map[string]bool)}
-		r.noteExisting(&inspect.Lock{ID: inspect.ID{Key: "k"}, Flags: []inspect.Flag{flag}, Copies: []inspect.Copy{{Answer: inspect.AnswerHeld}}})
+		r.markExisting(&inspect.Lock{ID: inspect.ID{Key: "k"}, Flags: []inspect.Flag{flag}, Copies: []inspect.Copy{{Answer: inspect.AnswerHeld}}})
 		if r.unused(who.Lock{Key: "k", State: &inspect.Lock{State: inspect.Expired}}) != unused {
 			t.Errorf("with the flag %s, unused is %t", flag, !unused)
 		}

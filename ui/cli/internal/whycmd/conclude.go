@@ -64,7 +64,7 @@ func conclude(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o
 	if mayRead && s.IsMissing() {
 		// This read searches the other databases and a fair lock's queue. A failure costs only that.
 		read, _ := in.Get(ctx, s.Keys[0])
-		s.NoteMissing(read)
+		s.RecordMissing(read)
 	}
 	s = s.ByName(lastOverlap(in, s.Target.DB))
 	if o.candidates.findUnscanned(ctx, f, in, s) || o.candidates.findScanned(ctx, in, s) {
@@ -72,7 +72,7 @@ func conclude(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o
 	}
 	if mayRead && s.IsTriedButFree() {
 		read, _ := in.Get(ctx, s.Asked.Lock.ID.Key) // a failure costs only the queue
-		s.NoteQueue(read)
+		s.RecordQueue(read)
 	}
 	if in.State != nil {
 		_ = in.State.SaveOverlaps(s.Target.DB, s.Overlaps()) // an unwritable folder must not cost this answer

@@ -126,7 +126,7 @@ func addRead(s *diagnosis.Survey, names []scannedName, read inspect.Snapshot, ha
 		switch {
 		case l != nil && cmdutil.IsStored(l):
 			s.AddUnlisted(diagnosis.Of(&read, l), name.at)
-			s.MoreGuesses = s.MoreGuesses || name.group.isFull && !l.Sure()
+			s.MoreGuesses = s.MoreGuesses || name.group.isFull && !l.IsCertain()
 		case l == nil && hasFailed, l != nil && l.State == inspect.Unknown:
 			s.MoreGuesses = true
 			s.UnreadGuesses = append(s.UnreadGuesses, name.key)

@@ -19,7 +19,7 @@ func TestJSONHasEachKeyThatIsStillHeld(t *testing.T) {
 		t.Fatalf("%d other holds, and the summary %q", len(s.OtherHolds), doc.Summary)
 	}
 	for _, l := range s.OtherHolds {
-		isListed := func(held jsonHeld) bool { return *held.Value == l.ID.Key && held.MayBeData != l.Sure() }
+		isListed := func(held jsonHeld) bool { return *held.Value == l.ID.Key && held.MayBeData != l.IsCertain() }
 		if !slices.ContainsFunc(doc.StillHeld, isListed) {
 			t.Errorf("%s is missing", l.ID.Key)
 		}

@@ -125,7 +125,7 @@ func newStillHeld(s *diagnosis.Survey) (all []jsonHeld) {
 	for _, held := range s.Held().Keys(s.At) {
 		all = append(all, jsonHeld{
 			Key:       document.KeyOf(held.Lock.ID.Key),
-			MayBeData: !held.Lock.Sure(),
+			MayBeData: !held.Lock.IsCertain(),
 			Renewed:   held.Renews,
 			Note:      held.Note,
 			jsonTimes: newTimes(held.Lock, held.Age, s.At),

@@ -69,7 +69,7 @@ func observeAndAnswer(
 			}
 		},
 		Update: func(latest who.Report) (bool, error) {
-			memory.NoteLocks(len(latest.Polling.Last.Locks))
+			memory.LimitFor(len(latest.Polling.Last.Locks))
 			o.take(latest)
 			isDue := o.duration == 0 && latest.At.Sub(latest.Began)+endingSurveys*cost >= limit
 			mayEnd := isDue || extra.reachesExpectedEnd(latest.Polling.Last.At)

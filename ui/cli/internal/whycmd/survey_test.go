@@ -17,7 +17,7 @@ func TestATraceCountsOnlyIfItCoversEachShard(t *testing.T) {
 		traced  time.Duration
 		noTrace text.Safe
 	}{
-		"both shards":          {shards: true, other: who.Server{Samples: 2, Heard: 3 * time.Second}, traced: 3 * time.Second},
+		"both shards":          {shards: true, other: who.Server{Samples: 2, TracedFor: 3 * time.Second}, traced: 3 * time.Second},
 		"a shard is too busy":  {shards: true, other: who.Server{Addr: "b:2", Err: errors.New("busy")}, noTrace: "b:2: busy"},
 		"a shard has no trace": {shards: true},
 		"a replaced primary":   {shards: true, other: who.Server{Replaced: true}, traced: ranFor},
@@ -30,7 +30,7 @@ func TestATraceCountsOnlyIfItCoversEachShard(t *testing.T) {
 		o := observer{explain: func(err error) text.Safe { return text.Clean(err.Error()) }}
 		o.take(who.Report{
 			Began: now.Add(-ranFor), Polling: &who.Polling{Last: diagnosistest.New().Snapshot},
-			Servers: []who.Server{{Shard: c.shards, Samples: 14, Heard: ranFor}, c.other},
+			Servers: []who.Server{{Shard: c.shards, Samples: 14, TracedFor: ranFor}, c.other},
 		})
 		s := o.survey()
 		if s.Traced != c.traced || s.NoTrace != c.noTrace {

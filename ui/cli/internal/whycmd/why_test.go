@@ -318,7 +318,7 @@ func TestAStallDiscardsNothing(t *testing.T) {
 		for _, state := range nodes {
 			s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{State: state})
 		}
-		return who.Report{Began: now, Servers: []who.Server{{Samples: 1, Heard: time.Second}}, Polling: &who.Polling{Last: s.Snapshot}}
+		return who.Report{Began: now, Servers: []who.Server{{Samples: 1, TracedFor: time.Second}}, Polling: &who.Polling{Last: s.Snapshot}}
 	}
 	const up, down = inspect.NodeUp, inspect.NodeDown
 	for name, c := range map[string]struct {
@@ -380,7 +380,7 @@ func TestABudgetIsAdvisedOnlyIfItHelps(t *testing.T) {
 		{true, 90_000_000, 10_000_000, 0},
 		{false, 2_500_000, who.DefaultBudget, 0},
 	} {
-		got := betterBudgetMB([]who.Server{{Throttled: c.throttled, Bytes: c.bytes, Heard: time.Second}}, c.budget)
+		got := betterBudgetMB([]who.Server{{Throttled: c.throttled, Bytes: c.bytes, TracedFor: time.Second}}, c.budget)
 		if got != c.wantMB {
 			t.Errorf("%+v: %d MB", c, got)
 		}
@@ -389,7 +389,7 @@ func TestABudgetIsAdvisedOnlyIfItHelps(t *testing.T) {
 
 func TestTracedTimeAddsUpExceptOnShards(t *testing.T) {
 	traced := func(firstSlot, seconds int) who.Server {
-		return who.Server{FirstSlot: firstSlot, Samples: seconds, Heard: time.Duration(seconds) * time.Second}
+		return who.Server{FirstSlot: firstSlot, Samples: seconds, TracedFor: time.Duration(seconds) * time.Second}
 	}
 	for name, c := range map[string]struct {
 		servers []who.Server

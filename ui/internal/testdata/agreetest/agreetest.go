@@ -26,9 +26,9 @@ type Want struct {
 // Scene is a snapshot with what is true of it. Wants has the worst status first.
 type Scene struct {
 	inspect.Snapshot
-	Wants                 []Want
-	Sure, Possible, Ended int // the rows, by how they are counted
-	Nodes                 [3]NodeCounts
+	Wants                    []Want
+	Certain, Possible, Ended int // the rows, by how they are counted
+	Nodes                    [3]NodeCounts
 }
 
 // NodeCounts counts the locks for which a node has the first holder's token, another token,
@@ -236,22 +236,22 @@ func (s *Scene) add(random *rand.Rand, key string, r recipe) {
 
 	r.change(l)
 	isUnnamed := first.Holds && first.Name == ""
-	if isUnnamed && l.Sure() && random.IntN(2) == 0 {
+	if isUnnamed && l.IsCertain() && random.IntN(2) == 0 {
 		want.Holder = fmt.Sprint("10.0.0.", 100+len(s.Locks))
 		want.Traced = true
-		l.Heard = &inspect.Heard{
+		l.TraceResult = &inspect.TraceResult{
 			At:      s.At,
-			Holders: []inspect.HeardClient{{Addr: want.Holder + ":4711", Token: first.Token, Certain: true, At: s.At}},
+			Holders: []inspect.TracedClient{{Addr: want.Holder + ":4711", Token: first.Token, Certain: true, At: s.At}},
 		}
 	}
 
 	switch {
 	case l.State == inspect.Expired && !r.problem:
 		s.Ended++
-	case !l.Sure():
+	case !l.IsCertain():
 		s.Possible++
 	default:
-		s.Sure++
+		s.Certain++
 	}
 	s.Locks = append(s.Locks, l)
 	s.Wants = append(s.Wants, want)

@@ -206,7 +206,7 @@ func TestTheDetailsCallAValueWhatThePanelDoes(t *testing.T) {
 
 func TestTheDetailsDoNotDenyEarlierWaiters(t *testing.T) {
 	for failed, want := range map[int]string{0: "none seen in 3m", 200: "none at present"} {
-		l := tuitest.PlainLock("lock:a", "hhhhh", time.Minute).WithHeard(inspect.Heard{
+		l := tuitest.PlainLock("lock:a", "hhhhh", time.Minute).WithTraceResult(inspect.TraceResult{
 			At: tuitest.Now, For: 3 * time.Minute, Continuous: true, Acquisitions: 200, FailedAttempts: failed,
 		})
 		snap := tuitest.Fresh(5, *l)
@@ -218,7 +218,7 @@ func TestTheDetailsDoNotDenyEarlierWaiters(t *testing.T) {
 }
 
 func TestAnOldTraceSaysNothingAboutPresentWaiters(t *testing.T) {
-	l := tuitest.PlainLock("lock:a", "hhhhh", time.Minute).WithHeard(inspect.Heard{
+	l := tuitest.PlainLock("lock:a", "hhhhh", time.Minute).WithTraceResult(inspect.TraceResult{
 		At: tuitest.Ago(15 * time.Second), For: time.Minute, Acquisitions: 200, FailedAttempts: 200,
 	})
 	snap := tuitest.Fresh(5, *l)

@@ -32,7 +32,7 @@ type ttlSample struct {
 const maxTTLSamples = 1200
 
 func (v *ttlHistory) add(l *inspect.Lock, now time.Time) {
-	v.found.Note(l, now)
+	v.found.Update(l, now)
 	if n := len(v.samples); n > 0 && !now.After(v.samples[n-1].at) {
 		return
 	}
@@ -88,7 +88,7 @@ func (v *ttlHistory) series(win draw.Window, late time.Duration) []float64 {
 
 // history draws the lock's lanes, and on the same time axis its remaining TTL.
 func (v *View) history(sc *screen.Context, l *inspect.Lock, w int) []string {
-	if !l.Sure() || l.Companion != nil { // it has no holds
+	if !l.IsCertain() || l.Companion != nil { // it has no holds
 		return v.ttlOnly(sc, l, w)
 	}
 	chart := sc.LockChart(l, v.ttls.found)

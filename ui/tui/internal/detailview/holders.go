@@ -60,7 +60,7 @@ func addOnlyHolder(sc *screen.Context, p *draw.Page, l *inspect.Lock, d words.De
 		names = append(names, screen.FactText(address))
 	}
 	isTokenTheName := client.Identity == lockdesc.ByName && l.ReleaseToken(o.Token) == client.Name
-	if !isTokenTheName || !l.Sure() {
+	if !isTokenTheName || !l.IsCertain() {
 		names = append(names, wholeToken(sc, l, o, p.Width))
 	}
 
@@ -119,7 +119,7 @@ func ownersTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 			who = wholeToken(sc, l, o, w)
 		}
 		addHolder(sc, p, label, who, f.Text)
-		address := words.HeardFrom(l, *o, sc.Now)
+		address := words.TracedFrom(l, *o, sc.Now)
 		if address.Lead != "" {
 			p.Field("", screen.FactText(address))
 		}

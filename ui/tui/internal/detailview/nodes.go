@@ -33,7 +33,7 @@ func copiesTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 		addressWidth = 26
 	}
 	tokenTitle := text.Safe("VALUE")
-	if l.Sure() {
+	if l.IsCertain() {
 		tokenTitle = "TOKEN"
 	}
 	tokenWidth := 10

@@ -22,11 +22,11 @@ type holdID struct {
 // traced holds only for a while.
 type tracedClients map[holdID]string
 
-// note looks up the clients of the recent events, and forgets those of the events that were dropped.
-func (c tracedClients) note(s *inspect.Snapshot) {
+// update looks up the clients of the recent events, and forgets those of the events that were dropped.
+func (c tracedClients) update(s *inspect.Snapshot) {
 	traced := make(map[string]*inspect.Lock)
 	for _, l := range s.Locks {
-		if l.Heard != nil || l.Traced != nil {
+		if l.TraceResult != nil || l.Traced != nil {
 			traced[l.ID.Key] = l
 		}
 	}
@@ -112,7 +112,7 @@ func addressOf(l *inspect.Lock, token string, at time.Time, interval time.Durati
 }
 
 func presentHolder(l *inspect.Lock, token string, at time.Time) string {
-	holder, _ := l.HeardHolder(token)
+	holder, _ := l.TracedHolder(token)
 	if !holder.Certain || at.Before(l.HeldSince) {
 		return ""
 	}

@@ -78,11 +78,11 @@ func (m *Marks) Remove(id inspect.ID) { delete(m.Tokens, id) }
 
 func (m *Marks) Clear() { *m = Marks{} }
 
-// DropUnsure drops the marks of keys that may be data, and counts them.
-func (m *Marks) DropUnsure(s *inspect.Snapshot) int {
+// DropUncertain drops the marks of keys that may be data, and counts them.
+func (m *Marks) DropUncertain(s *inspect.Snapshot) int {
 	before := m.Len()
 	for _, l := range s.Locks {
-		if !l.Sure() {
+		if !l.IsCertain() {
 			m.Remove(l.ID)
 		}
 	}

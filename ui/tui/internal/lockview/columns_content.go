@@ -79,15 +79,15 @@ func (r row) content() (c content) {
 	if l == nil {
 		return c
 	}
-	c.waitTimes = l.Waiters.Known && !l.WaitersHeard()
-	c.tracedWaiters = l.WaitersHeard()
-	hasTracedHolder := l.Heard != nil && len(l.Heard.Holders) > 0
+	c.waitTimes = l.Waiters.Known && !l.WaitersAreTraced()
+	c.tracedWaiters = l.WaitersAreTraced()
+	hasTracedHolder := l.TraceResult != nil && len(l.TraceResult.Holders) > 0
 	needsAttention := r.whyCase != nil || l.Status().Problem()
 	c.holderMatters = hasTracedHolder || needsAttention && lockdesc.HoldersOf(l).AreNamed()
 
-	showsAddresses := lockdesc.HoldersOf(l).First().Identity != lockdesc.ByName || l.WaitersHeard()
-	if l.Heard != nil && showsAddresses {
-		for _, client := range slices.Concat(l.Heard.Holders, l.Heard.Waiters) {
+	showsAddresses := lockdesc.HoldersOf(l).First().Identity != lockdesc.ByName || l.WaitersAreTraced()
+	if l.TraceResult != nil && showsAddresses {
+		for _, client := range slices.Concat(l.TraceResult.Holders, l.TraceResult.Waiters) {
 			c.address = max(c.address, text.Width(words.ClientHost(client)))
 		}
 	}
@@ -173,8 +173,8 @@ func (r row) holderName() text.Safe {
 	return name
 }
 
-// NoteHandovers passes the visible locks to h, which counts how often they change hands.
-func (v *View) NoteHandovers(h *screen.Handovers, at time.Time) { h.Note(v.visibleLocks(), at) }
+// UpdateHandovers passes the visible locks to h, which counts how often they change hands.
+func (v *View) UpdateHandovers(h *screen.Handovers, at time.Time) { h.Update(v.visibleLocks(), at) }
 
 func (v *View) content() content {
 	c := v.seen

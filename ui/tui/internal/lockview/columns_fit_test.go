@@ -105,9 +105,9 @@ func TestAWideTableKeepsItsBarsBesideTheHoldersOfASplitLock(t *testing.T) {
 		{Name: "worker-b", Token: "b", Votes: []string{"n3", "n4"}},
 		{Name: "worker-c", Token: "c", Votes: []string{"n5"}},
 	}
-	traced := tuitest.PlainLock("lock:job:1", "hhhhh", time.Minute).WithHeard(inspect.Heard{
+	traced := tuitest.PlainLock("lock:job:1", "hhhhh", time.Minute).WithTraceResult(inspect.TraceResult{
 		At:      tuitest.Now,
-		Waiters: []inspect.HeardClient{{Addr: "127.0.0.20:4000", Certain: true, Count: 1, At: tuitest.Now}},
+		Waiters: []inspect.TracedClient{{Addr: "127.0.0.20:4000", Certain: true, Count: 1, At: tuitest.Now}},
 	})
 	traced.Refused = 300
 	s := snapshotAt(0, traced, &split)

@@ -129,7 +129,7 @@ func tracedEarlier(sc *screen.Context, l *inspect.Lock, holders lockdesc.Holders
 // holderStyle returns the colour of a lock's only holder, or of its token if the holder is unknown. It returns
 // otherwise for a lock without exactly one holder.
 func holderStyle(sc *screen.Context, l *inspect.Lock, otherwise draw.Style) draw.Style {
-	if l.State != inspect.Held || !l.Sure() || len(l.Holders()) != 1 {
+	if l.State != inspect.Held || !l.IsCertain() || len(l.Holders()) != 1 {
 		return otherwise
 	}
 	c := lockdesc.HoldersOf(l).First()

@@ -20,7 +20,7 @@ func TestABusyLockHasTheVotesOfTheLastRefresh(t *testing.T) {
 		s := tuitest.Fresh(5)
 		sc := tuitest.ContextOf(&s, 120, 36)
 		sc.Handovers = new(screen.Handovers)
-		sc.Handovers.Note(tuitest.Refs(tuitest.LockOf("lock:a", "hhhhh", inspect.Held, time.Minute)), s.At)
+		sc.Handovers.Update(tuitest.Refs(tuitest.LockOf("lock:a", "hhhhh", inspect.Held, time.Minute)), s.At)
 		l := tuitest.LockOf("lock:a", votes, inspect.Expired, 0)
 		l.Findings = []inspect.Finding{{ID: evidence.FindingHot, Severity: inspect.Low}}
 		ln := draw.NewLine(30)
@@ -46,7 +46,7 @@ func TestALockIsBusyUntilAHoldLasts(t *testing.T) {
 			l.History = []inspect.Event{{Kind: inspect.Released}}
 		}
 		s := snapshotAt(second, l)
-		handovers.Note(s.Locks, s.At)
+		handovers.Update(s.Locks, s.At)
 		sc := tuitest.ContextOf(&s, 120, 36)
 		sc.Handovers = handovers
 		busy = append(busy, sc.ChangesHands(l))

@@ -29,11 +29,11 @@ type tracedWaiter struct {
 
 // tracedWaiters returns the clients that are waiting for a lock now, in the order of their hosts.
 func tracedWaiters(sc *screen.Context, l *inspect.Lock) (all []tracedWaiter) {
-	if !l.WaitersHeard() || words.CurrentWaiters(l) == 0 || sc.Now.Sub(l.Heard.At) >= oldTrace {
+	if !l.WaitersAreTraced() || words.CurrentWaiters(l) == 0 || sc.Now.Sub(l.TraceResult.At) >= oldTrace {
 		return nil
 	}
 	waits := cmp.Or(l.Traced, new(inspect.Traced)).Waits
-	for _, c := range l.Heard.Waiters {
+	for _, c := range l.TraceResult.Waiters {
 		if !c.Certain {
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 
 func TestAClientThatWasJustRefusedMayStillRetry(t *testing.T) {
 	for age, want := range map[time.Duration]string{time.Second: "?", time.Minute: "gave up"} {
-		l := heldLock("lock:a").WithHeard(inspect.Heard{Continuous: true})
+		l := heldLock("lock:a").WithTraceResult(inspect.TraceResult{Continuous: true})
 		l.Refused = 1
 		l.HeldSince = tuitest.Ago(age)
 		_, cell := waitersCell(show(new(View), snapshotAt(0, l), 120, 36), l, 11)

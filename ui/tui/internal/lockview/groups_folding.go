@@ -111,7 +111,7 @@ func unfoldedRows(foldable []*group) map[string]*GroupRow {
 // unfoldedRowOf is the row that would stand for a healthy lock if its group were folded, or nil.
 func (v *View) unfoldedRowOf(l *inspect.Lock) *GroupRow {
 	row := v.unfolded[v.patternOf(l)]
-	if hasProblem(l.Status()) || !l.Sure() || v.cases[l.ID].standsOutOf(row) {
+	if hasProblem(l.Status()) || !l.IsCertain() || v.cases[l.ID].standsOutOf(row) {
 		return nil
 	}
 	return row

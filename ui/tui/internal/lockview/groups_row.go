@@ -26,7 +26,7 @@ type demand struct {
 // left out.
 func demandOf(l *inspect.Lock) demand {
 	hasStandbys := l.Renewing() || l.Kind == dialect.Election
-	if !l.Sure() || words.IsGone(l) || hasStandbys {
+	if !l.IsCertain() || words.IsGone(l) || hasStandbys {
 		return demand{}
 	}
 	d := l.Demand()

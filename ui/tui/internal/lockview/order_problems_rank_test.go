@@ -192,12 +192,12 @@ func TestTracedWaitersKeepTheirOrder(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 20 {
-		var waiters []inspect.HeardClient
+		var waiters []inspect.TracedClient
 		for _, n := range random.Perm(3) {
 			addr := fmt.Sprintf("10.0.0.%d:%d", 9+n, 1024+random.IntN(60000))
-			waiters = append(waiters, inspect.HeardClient{Addr: addr, Certain: true, Count: 1})
+			waiters = append(waiters, inspect.TracedClient{Addr: addr, Certain: true, Count: 1})
 		}
-		l := heldLock("lock:a").WithHeard(inspect.Heard{At: tuitest.Now, Waiters: waiters})
+		l := heldLock("lock:a").WithTraceResult(inspect.TraceResult{At: tuitest.Now, Waiters: waiters})
 		sc := tuitest.ContextOf(new(snapshotAt(0, l)), 120, 36)
 		got := new(infoPanel).waitingFact(sc, l).Text
 		if got != "10.0.0.9, 10.0.0.10 and 1 more" {

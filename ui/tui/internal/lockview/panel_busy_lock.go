@@ -30,7 +30,7 @@ func (p *infoPanel) addBusiest(sc *screen.Context, busiest *inspect.Lock) {
 	if l == nil || !isCalm(p.brief) && !onlyNodesFail {
 		return
 	}
-	isOnlyPolled := l.Heard == nil && sc.Counts.LongestAwaited == nil && hidesWaiters(sc, l)
+	isOnlyPolled := l.TraceResult == nil && sc.Counts.LongestAwaited == nil && hidesWaiters(sc, l)
 	if isCalm(p.brief) && isOnlyPolled && !diagnosis.OnlyCountsUp(l) { // its row says all that is known
 		return
 	}
@@ -60,7 +60,7 @@ func (p *infoPanel) addBusiest(sc *screen.Context, busiest *inspect.Lock) {
 func (p *infoPanel) heldBy(sc *screen.Context, l *inspect.Lock) text.Safe {
 	holders := lockdesc.HoldersOf(l)
 	twiceEachRefresh := time.Duration(sc.Handovers.Rate(l.ID).PerMinute)*sc.Snap.Interval >= 2*time.Minute
-	staysUnnamed := l.Heard == nil && !holders.AreNamed()
+	staysUnnamed := l.TraceResult == nil && !holders.AreNamed()
 	switch {
 	case diagnosis.OnlyCountsUp(l):
 		return diagnosis.KeepsChanging
@@ -130,9 +130,9 @@ func activityOf(sc *screen.Context, l *inspect.Lock) text.Safe {
 	count := words.Plural(rate.PerMinute, "handover", "handovers")
 	handovers := fn.OnlyIf(rate.AtLeast, "at least ") + count + " a minute"
 	switch {
-	case l.Heard != nil && l.Heard.Wait > 0:
-		hasGaps := !l.Heard.Continuous // a wait may begin unseen in a gap of the trace
-		wait := max(time.Millisecond, l.Heard.Wait.Round(time.Millisecond))
+	case l.TraceResult != nil && l.TraceResult.Wait > 0:
+		hasGaps := !l.TraceResult.Continuous // a wait may begin unseen in a gap of the trace
+		wait := max(time.Millisecond, l.TraceResult.Wait.Round(time.Millisecond))
 		return handovers + ", usual wait " + fn.OnlyIf(hasGaps, "at least ") + text.Brief(wait)
 	case l.Stats != nil && l.Stats.Waits > 0:
 		return handovers + ", mean wait " + text.Brief(l.Stats.WaitTotal/time.Duration(l.Stats.Waits))

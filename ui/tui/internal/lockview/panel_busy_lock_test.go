@@ -12,7 +12,7 @@ import (
 )
 
 func TestTheSummarySaysThatAFreeBusyLockIsBetweenTwoHolds(t *testing.T) {
-	l := busyLock(0).WithHeard(inspect.Heard{At: tuitest.Now, Continuous: true})
+	l := busyLock(0).WithTraceResult(inspect.TraceResult{At: tuitest.Now, Continuous: true})
 	v := new(View)
 	sc := show(v, snapshotAt(0, l), 120, 36)
 	tuitest.LineWith(t, tableLines(v, sc), "FREE")
@@ -32,7 +32,7 @@ func TestTheSummaryOfABusyLockHoldsStill(t *testing.T) {
 		sc := show(v, s, 120, 36)
 		sc.Now = s.At
 		sc.Handovers = h
-		v.NoteHandovers(h, s.At)
+		v.UpdateHandovers(h, s.At)
 		if second >= rateIsKnown {
 			lines := v.summaryPanel(sc).lines(sc, 80, 10)
 			tuitest.LineWith(t, lines[:1], "NO ALERTS")
@@ -65,7 +65,7 @@ func panelAt(h *screen.Handovers, second int, l *inspect.Lock) []string {
 	sc := tuitest.ContextOf(&s, 80, 24)
 	sc.Now = s.At
 	sc.Handovers = h
-	h.Note(s.Locks, s.At)
+	h.Update(s.Locks, s.At)
 	p := panelOf(sc, l)
 	p.chart = nil
 	return p.lines(sc, 80, 10)

@@ -47,7 +47,7 @@ func groupKeys(sc *screen.Context, g *GroupRow) text.Safe {
 
 // traceWouldSettle reports whether polling has left a doubt about a lock's holders or waiters.
 func traceWouldSettle(l *inspect.Lock) bool {
-	if l.Heard != nil || !l.OnRedis() {
+	if l.TraceResult != nil || !l.OnRedis() {
 		return false
 	}
 	s := lockdesc.StatusOf(l)

@@ -70,7 +70,7 @@ func isFreeAfterOverlap(l *inspect.Lock) bool {
 // withoutDemand returns a copy of a lock that snapshots no longer list, without its outdated waiters and findings. Its
 // history and the bugs of its clients stay true, and are kept.
 func withoutDemand(l inspect.Lock) *inspect.Lock {
-	l.Heard = nil
+	l.TraceResult = nil
 	l.Waiters = inspect.Maybe[int]{}
 	l.WaiterList = nil
 	l.Refused = 0

@@ -39,8 +39,8 @@ func TestARowWithoutAQuorum(t *testing.T) {
 				one.Change, one.ChangedAt = inspect.Taken, tuitest.Now
 			}
 		}
-		waiter := inspect.HeardClient{Addr: "10.0.0.12:5000", Certain: true, Count: 1}
-		snap := snapshotAt(0, l.WithHeard(inspect.Heard{At: tuitest.Now, Waiters: []inspect.HeardClient{waiter}}))
+		waiter := inspect.TracedClient{Addr: "10.0.0.12:5000", Certain: true, Count: 1}
+		snap := snapshotAt(0, l.WithTraceResult(inspect.TraceResult{At: tuitest.Now, Waiters: []inspect.TracedClient{waiter}}))
 		snap.Target = tuitest.Fresh(2).Target
 		nextExpiry := tuitest.Count(&snap, nil).FirstEnd
 		if nextExpiry.IsZero() != (c.want[0] == "no quorum") {
@@ -58,7 +58,7 @@ func TestARowWithoutAQuorum(t *testing.T) {
 
 func TestWaitersThatWereRefusedHaveGivenUp(t *testing.T) {
 	for refused, want := range map[int]string{0: "none", 131: "gave up"} {
-		l := tuitest.PlainLock("lock:a", "h", time.Minute).WithHeard(inspect.Heard{Continuous: true})
+		l := tuitest.PlainLock("lock:a", "h", time.Minute).WithTraceResult(inspect.TraceResult{Continuous: true})
 		l.Refused = refused
 		cell := lockdesc.WaitersOf(l).Cell(lockdesc.Format{})
 		if string(cell) != want {

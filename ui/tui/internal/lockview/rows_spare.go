@@ -77,5 +77,5 @@ func (v *View) isSpare(l *inspect.Lock) bool {
 	pattern := v.patternOf(l)
 	unfolded, isFoldable := v.unfolded[pattern]
 	isFolded := isFoldable && unfolded == nil && !v.quiet[pattern] && v.folds()
-	return isFolded && l.Sure() && !hasProblem(l.Status()) && v.cases[l.ID] == nil
+	return isFolded && l.IsCertain() && !hasProblem(l.Status()) && v.cases[l.ID] == nil
 }

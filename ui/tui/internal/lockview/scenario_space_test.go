@@ -144,7 +144,7 @@ func TestAKeyIsTheLastThingToShrink(t *testing.T) {
 	l.Owners[0].Name = "checkout-worker-10"
 	l.Waiters = inspect.Known(2)
 	l.Refused = 4
-	l.Heard = &inspect.Heard{Holders: []inspect.HeardClient{{Addr: "127.0.0.1:50000", Certain: true}}}
+	l.TraceResult = &inspect.TraceResult{Holders: []inspect.TracedClient{{Addr: "127.0.0.1:50000", Certain: true}}}
 	s := snapshotAt(0, l)
 	s.Target = tuitest.Fresh(5).Target
 	for w := 80; w <= 200; w++ {

@@ -159,7 +159,9 @@ func TestNoNameIsCutForAColumnThatIsMostlyEmpty(t *testing.T) {
 	const key, host = "lock:name-that-is-longer-than-the-first", "2001:db8:85a3::8a2e:370:7334"
 	traced := heldLock(key)
 	traced.Refused, traced.Waiters = 3, inspect.Known(1)
-	traced.Heard = &inspect.Heard{Counted: true, Holders: []inspect.HeardClient{{Addr: "[" + host + "]:5000", Certain: true, Token: tuitest.PlainToken}}}
+	traced.TraceResult = &inspect.TraceResult{
+		Counted: true, Holders: []inspect.TracedClient{{Addr: "[" + host + "]:5000", Certain: true, Token: tuitest.PlainToken}},
+	}
 	for w := 80; w <= 158; w += 2 {
 		v, others := new(View), append(groupOfLocks("lock:job", 20), heldLock("lock:a"), heldLock("lock:b"))
 		show(v, snapshotAt(0, others...), w, 36)

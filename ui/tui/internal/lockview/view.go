@@ -132,7 +132,7 @@ func (v *View) beginsWithCase() bool {
 	if c != nil && c.current && c.Class() == diagnosis.Problem {
 		return true
 	}
-	return c.isSuspect() && (v.calm || c.Lock.Heard != nil)
+	return c.isSuspect() && (v.calm || c.Lock.TraceResult != nil)
 }
 
 // ClearChoice forgets that the user has selected a row, and moves the cursor to the top.

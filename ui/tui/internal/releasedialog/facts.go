@@ -81,7 +81,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	b, d := t.describe(sc, readAt)
 	owner := words.DescribeOwner(b, &t.lock, o)
 	p.Field(owner.Label, words.Join("   ", owner.Short, t.age(b)))
-	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
+	if from := words.TracedFrom(&t.lock, o, sc.Wall); from.Label != "" {
 		detail := from.Short
 		if roomy {
 			detail = from.Text

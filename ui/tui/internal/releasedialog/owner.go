@@ -21,14 +21,14 @@ type ownerEvidence struct {
 	spared   []*inspect.Lock // the locks that may be jobs of the running holder
 }
 
-// noteTrace takes what the view's trace has found, and reports whether that has changed the confirmation.
+// collectTrace takes what the view's trace has found, and reports whether that has changed the confirmation.
 // The trace counts until the first release, whose commands have the holder's name too.
-func (d *releaseDialog) noteTrace(now time.Time) (changed bool) {
+func (d *releaseDialog) collectTrace(now time.Time) (changed bool) {
 	isBeforeRelease := d.step == releaseWatching || d.step == releaseReading || d.step == releaseConfirming
 	if d.owner == nil || !d.owner.OwnerIsInDoubt() || !isBeforeRelease || d.hasResults() {
 		return false
 	}
-	d.isTraced = d.owner.NoteTrace()
+	d.isTraced = d.owner.CollectTrace()
 	if !d.owner.OwnerIsRunning() || d.step == releaseWatching {
 		return false
 	}

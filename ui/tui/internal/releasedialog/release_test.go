@@ -282,7 +282,7 @@ func TestEarlyTypingIsExplained(t *testing.T) {
 	}
 }
 
-func TestReleaseHearsFastTyping(t *testing.T) {
+func TestReleaseAcceptsFastTyping(t *testing.T) {
 	r := confirming(t)
 	r.wait(quiet)
 	for _, c := range "release" {

@@ -12,7 +12,7 @@ func TestASplitKeyWhoseTokensClientsCheckCanBeReleasedWhole(t *testing.T) {
 	possible.State = inspect.Split
 	possible.Flags = []inspect.Flag{inspect.Perhaps}
 	possible.Owners = []inspect.Owner{{Token: "one", Votes: []string{"n1"}}, {Token: "other", Votes: []string{"n2"}}}
-	waitedFor := possible.WithHeard(inspect.Heard{Waiters: []inspect.HeardClient{{Certain: true, Count: 1}}})
+	waitedFor := possible.WithTraceResult(inspect.TraceResult{Waiters: []inspect.TracedClient{{Certain: true, Count: 1}}})
 
 	for l, choices := range map[*inspect.Lock]int{waitedFor: 2, waitedFor.WithTokenCheck(): 3} {
 		a := &attempt{lock: *l, history: *l}

@@ -13,7 +13,7 @@ const releaseWord = "release"
 // askWord clears the input, and asks for the confirmation word that applies now.
 func (d *releaseDialog) askWord() {
 	d.typed = ""
-	d.noteRenewals()
+	d.decideRenewalCover()
 	switch t := &d.items[0]; {
 	case !d.oneLock():
 		d.word = releaseWord + " " + strconv.Itoa(d.count())
@@ -27,7 +27,7 @@ func (d *releaseDialog) askWord() {
 // needsItsName reports whether a wrong row would cost too much for a word that is typed by habit: the key may be
 // data, or its store has no undo.
 func (t *attempt) needsItsName() bool {
-	mayBeData := !t.lock.SureWithoutGlob() || t.history.MayBeData()
+	mayBeData := !t.lock.IsCertainWithoutGlob() || t.history.MayBeData()
 	return mayBeData || !t.lock.OnRedis()
 }
 
@@ -39,8 +39,8 @@ func (d *releaseDialog) answers() []string {
 	return append(words.WholeNames(&d.items[0].lock), d.word)
 }
 
-// noteRenewals decides, before the user types, whether the confirmation covers the next renewal.
-func (d *releaseDialog) noteRenewals() {
+// decideRenewalCover decides, before the user types, whether the confirmation covers the next renewal.
+func (d *releaseDialog) decideRenewalCover() {
 	t := d.single()
 	if t == nil {
 		return

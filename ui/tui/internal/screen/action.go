@@ -69,9 +69,9 @@ func muteOffer(v *Verdict) text.Safe {
 func (sc *Context) adviseWithoutAnswer(v *Verdict) {
 	l := v.Lock
 	advice := sc.Briefing().OfLock(l).Do.Text
-	canTrace := l.Heard == nil && l.OnRedis() && sc.CanSample
+	canTrace := l.TraceResult == nil && l.OnRedis() && sc.CanSample
 	switch {
-	case l.Hot() && l.Sure():
+	case l.Hot() && l.IsCertain():
 		sc.adviseWithoutAlarm(v, nil)
 	case l.Has(inspect.Perhaps) && l.State != inspect.Expired && canTrace:
 		v.Action.Text = "Press o to see whether clients use this key as a lock."
@@ -115,15 +115,15 @@ func (sc *Context) hasFailedNodes() bool {
 
 // mayStartTrace reports whether the key o is likely to show something new about a lock.
 func (sc *Context) mayStartTrace(l *inspect.Lock) bool {
-	lacksTrace := l.Heard == nil || sc.hasOnlyOldTrace(l)
+	lacksTrace := l.TraceResult == nil || sc.hasOnlyOldTrace(l)
 	return lacksTrace && sc.CanSample && !sc.TraceLacksResults
 }
 
 // hasOnlyOldTrace reports whether all that is known of a lock's waiters is from a trace that ended too
 // long ago to say that none waits now.
 func (sc *Context) hasOnlyOldTrace(l *inspect.Lock) bool {
-	fromLibrary := l.Waiters.Known && !l.WaitersHeard()
-	return l.Heard != nil && !fromLibrary && sc.Now.Sub(l.Heard.At) >= time.Minute
+	fromLibrary := l.Waiters.Known && !l.WaitersAreTraced()
+	return l.TraceResult != nil && !fromLibrary && sc.Now.Sub(l.TraceResult.At) >= time.Minute
 }
 
 // afterHolderCheck is the action once the holder command has reported on the holder, or "".

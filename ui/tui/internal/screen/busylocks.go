@@ -11,8 +11,8 @@ import (
 // [longestTurn], which is twice the mean at this rate, so that its panel is steady under a steady load.
 const busyPerMinute = 2 * oftenPerMinute
 
-// noteBusy follows [turnover.note].
-func (t *turnover) noteBusy(l *inspect.Lock, rate Rate) {
+// updateBusy follows [turnover.update].
+func (t *turnover) updateBusy(l *inspect.Lock, rate Rate) {
 	changedAt := lastChange(l)
 	switch {
 	case l.Hot():

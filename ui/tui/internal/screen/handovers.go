@@ -46,7 +46,7 @@ type turnover struct {
 // the traced node of a Redlock did not grant.
 type seenToken struct {
 	hash   string
-	client inspect.HeardClient
+	client inspect.TracedClient
 }
 
 // counts has the tokens that polling has seen until a time, and the acquisitions that a trace has seen
@@ -66,8 +66,8 @@ type Rate struct {
 // Often reports whether the rate is worth showing.
 func (r Rate) Often() bool { return r.PerMinute >= oftenPerMinute }
 
-// Note takes the locks on the screen, as of a snapshot's time.
-func (h *Handovers) Note(locks []*inspect.Lock, at time.Time) {
+// Update takes the locks on the screen, as of a snapshot's time.
+func (h *Handovers) Update(locks []*inspect.Lock, at time.Time) {
 	if h.locks == nil || at.Before(h.at) { // a recording can go back
 		*h = Handovers{locks: make(map[inspect.ID]*turnover)}
 	}
@@ -76,17 +76,17 @@ func (h *Handovers) Note(locks []*inspect.Lock, at time.Time) {
 		if h.locks[l.ID] == nil {
 			h.locks[l.ID] = new(turnover)
 		}
-		h.locks[l.ID].note(l, at)
-		h.locks[l.ID].noteBusy(l, h.Rate(l.ID))
+		h.locks[l.ID].update(l, at)
+		h.locks[l.ID].updateBusy(l, h.Rate(l.ID))
 	}
 	maps.DeleteFunc(h.locks, func(_ inspect.ID, t *turnover) bool { return at.Sub(t.now.at) > rateWindow })
 	h.chooseBusiest(locks)
 }
 
-func (t *turnover) note(l *inspect.Lock, at time.Time) {
+func (t *turnover) update(l *inspect.Lock, at time.Time) {
 	t.now.at = at
-	t.found.Note(l, at)
-	if l.State == inspect.Held && l.Sure() && len(l.Holders()) == 1 {
+	t.found.Update(l, at)
+	if l.State == inspect.Held && l.IsCertain() && len(l.Holders()) == 1 {
 		t.held = l
 		token := l.Holders()[0].Token
 		hash := trace.TokenHash(token)
@@ -94,21 +94,21 @@ func (t *turnover) note(l *inspect.Lock, at time.Time) {
 			t.tokens = append(t.tokens[max(0, len(t.tokens)+1-keptTokens):], seenToken{hash: hash})
 			t.now.tokens++
 		}
-		client, _ := l.HeardHolder(token)
+		client, _ := l.TracedHolder(token)
 		last := &t.tokens[len(t.tokens)-1]
 		if client.Certain && last.client.Addr == "" {
-			last.client = inspect.HeardClient{Addr: client.Addr, At: client.At}
+			last.client = inspect.TracedClient{Addr: client.Addr, At: client.At}
 		}
 	}
-	if l.Heard != nil {
-		if l.Heard.For < t.now.sampled || l.Heard.Acquisitions < t.now.traced { // a new trace counts from zero
+	if l.TraceResult != nil {
+		if l.TraceResult.For < t.now.sampled || l.TraceResult.Acquisitions < t.now.traced { // a new trace counts from zero
 			for i := range t.earlier {
-				t.earlier[i].traced = l.Heard.Acquisitions
-				t.earlier[i].sampled = l.Heard.For
+				t.earlier[i].traced = l.TraceResult.Acquisitions
+				t.earlier[i].sampled = l.TraceResult.For
 			}
 		}
-		t.now.traced = l.Heard.Acquisitions
-		t.now.sampled = l.Heard.For
+		t.now.traced = l.TraceResult.Acquisitions
+		t.now.sampled = l.TraceResult.For
 	}
 	t.earlier = slices.DeleteFunc(t.earlier, func(c counts) bool { return at.Sub(c.at) > rateWindow })
 	if len(t.earlier) == 0 || at.Sub(t.earlier[len(t.earlier)-1].at) >= rateStep {

@@ -39,7 +39,7 @@ func HoldsOf(l *inspect.Lock) []holder.Hold {
 // HoldOf is an owner's hold, with its address if a MONITOR sample has confirmed it.
 func HoldOf(l *inspect.Lock, o inspect.Owner) holder.Hold {
 	h := holder.Hold{ID: l.ID, Library: l.Library, Store: l.Habits.Store, Owner: o}
-	if c, _ := l.HeardHolder(o.Token); c.Certain {
+	if c, _ := l.TracedHolder(o.Token); c.Certain {
 		h.Addr = c.Host()
 	}
 	return h

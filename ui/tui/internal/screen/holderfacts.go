@@ -90,7 +90,7 @@ func (sc *Context) HolderFacts(l *inspect.Lock) (facts []words.Fact) {
 // HolderState is the answer about a lock's only holder, where that tells more than the
 // lock's silence does; else "".
 func (sc *Context) HolderState(l *inspect.Lock) holder.State {
-	hasOneHolder := len(l.Owners) == 1 && l.State == inspect.Held && l.Sure()
+	hasOneHolder := len(l.Owners) == 1 && l.State == inspect.Held && l.IsCertain()
 	if !hasOneHolder || l.Sign(sc.Snap.At).Alive() {
 		return ""
 	}

@@ -38,7 +38,7 @@ func TestTheActionAsksForTheSameInEveryWidth(t *testing.T) {
 		"its waiters reset the TTL": {
 			change: func(l *inspect.Lock) {
 				l.Renewals, l.LastRenewal, l.Findings = 60, tuitest.Now, finding(evidence.FindingForeignRenewal, inspect.High)
-				*l = *l.WithHeard(inspect.Heard{At: tuitest.Now, Waiters: []inspect.HeardClient{{Certain: true, Count: 1}}})
+				*l = *l.WithTraceResult(inspect.TraceResult{At: tuitest.Now, Waiters: []inspect.TracedClient{{Certain: true, Count: 1}}})
 			},
 			want: []string{"is not running" + release},
 		},

@@ -14,7 +14,7 @@ const longestTurn = time.Minute / oftenPerMinute
 // isBusy decides [Verdict.IsBusy]. Other stores have facts about each holder's session, which must stay.
 func (sc *Context) isBusy(v *Verdict) bool {
 	l := v.Lock
-	return l.OnRedis() && l.Sure() && sc.hasNothingToReport(v) && sc.ChangesHands(l) && !v.IsOnlyRewritten
+	return l.OnRedis() && l.IsCertain() && sc.hasNothingToReport(v) && sc.ChangesHands(l) && !v.IsOnlyRewritten
 }
 
 // ChangesHands reports whether a lock keeps getting new holders. Under a steady load that does not come and go,

@@ -25,7 +25,7 @@ func (s *Site) LastEntryRelease(key string, options ...string) (e Result, args [
 
 // LongestStall runs do, and returns the longest time in which this process got no reply from a server meanwhile.
 func LongestStall(ctx context.Context, server *redis.Client, do func()) time.Duration {
-	probing, stop := context.WithCancel(ctx)
+	pinging, stop := context.WithCancel(ctx)
 	defer stop()
 	result := make(chan time.Duration, 1)
 	last := time.Now()
@@ -35,7 +35,7 @@ func LongestStall(ctx context.Context, server *redis.Client, do func()) time.Dur
 			server.Ping(ctx)
 			longest = max(longest, time.Since(last))
 			last = time.Now()
-			if probing.Err() != nil {
+			if pinging.Err() != nil {
 				break
 			}
 		}

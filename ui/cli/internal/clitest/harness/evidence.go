@@ -47,7 +47,7 @@ func TracedIfPossible(r who.Report) bool {
 	if refused {
 		return !refusal.Cause.YieldsToForce()
 	}
-	lacksTrace := func(s who.Server) bool { return s.Heard < time.Second || s.Err != nil }
+	lacksTrace := func(s who.Server) bool { return s.TracedFor < time.Second || s.Err != nil }
 	return len(r.Servers) > 0 && !slices.ContainsFunc(r.Servers, lacksTrace)
 }
 
