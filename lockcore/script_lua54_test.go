@@ -166,6 +166,6 @@ func TestScriptsInLua54(t *testing.T) {
 	if _, err := sub.Receive(background); err != nil {
 		t.Fatal(err)
 	}
-	n.messages = sub.Channel(redis.WithChannelSize(1000))
+	n.heard = sub.Channel(redis.WithChannelSize(1000))
 	rapid.Check(t, n.check)
 }
