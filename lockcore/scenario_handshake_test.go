@@ -217,6 +217,7 @@ func longLoginLetsANewClientIn(s *scene) bool {
 func eachRequestBeginsAHandshake(s *scene) bool {
 	h := s.holdOverTLS(30 * time.Second)
 	defer h.close()
+	_ = h.locker.Close() // requests would wait for its watch anyway
 	h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
 	s.nodes[0].restart(s.nodes[0].save())
 	for range 10 {
