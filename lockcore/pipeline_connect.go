@@ -33,7 +33,9 @@ func (p *pipeliner) mayLogInLate() bool {
 	if p.node == nil || !p.node.IsInDoubt() {
 		return false
 	}
-	return p.isUnanswered() || p.node.IsBusy()
+	// Requests find dead connections in the pool sooner than one PING after the other would.
+	hasNoConnection := p.client.PoolStats().IdleConns == 0
+	return hasNoConnection && (p.isUnanswered() || p.node.IsBusy())
 }
 
 // standIn returns the watch's connection while that stands in for the pool, and otherwise nil. s may be nil.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync"
 	"testing"
 	"time"
 
@@ -47,7 +48,7 @@ func (s *scene) timeToCheckIn(h *tlsHolder, then tlstest.Conduct) time.Duration 
 // has accepted during the silence.
 func (s *scene) isLateAfterRefusalAndSilence(silence, then tlstest.Conduct, limit time.Duration) bool {
 	for length := 2 * time.Second; length < 3200*time.Millisecond; length += 130 * time.Millisecond {
-		h := s.holdOverTLS(30 * time.Second)
+		h := s.holdFrom(silence.RoundTrip, "rediss://127.0.0.1:1", tls.VersionTLS13, 30*time.Second)
 		s.refuseFor(h, time.Second, silence)
 		time.Sleep(length)
 		took := s.timeToCheckIn(h, then)
@@ -78,7 +79,7 @@ func TestAHolderChecksInInTimeAfterARefusalAndSilence(t *testing.T) {
 	labtest.NotQuick(t)
 	t.Parallel()
 	for _, silence := range []tlstest.Conduct{
-		{BeforeLogin: tlstest.Never, RoundTrip: 30 * time.Millisecond},
+		{BeforeLogin: tlstest.Never, RoundTrip: 70 * time.Millisecond},
 		{BeforeTLS: tlstest.Never, RoundTrip: 80 * time.Millisecond},
 		{BeforeLogin: tlstest.Never, RoundTrip: 150 * time.Millisecond},
 	} {
@@ -221,6 +222,44 @@ func standInOutlastsADemotion(s *scene) bool {
 	time.Sleep(2 * time.Second) // for the dial with which go-redis ends an outage
 	s.is("the renewal", h.lock.Extend(background), nil)
 	return h.newHandshakes() == 1
+}
+
+// The other Locker has no watch, so that only its subscription can check in.
+func standInDelaysAnotherLocker(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	other, err := lockcore.New([]*node.Node{h.node}, s.plan.mutation, lockcore.WithPrefix("other:"))
+	s.is("the other Locker", err, nil)
+	defer other.Close()
+	_, err = other.Acquire(background, "job", tenMinutes, unrenewed)
+	s.is("the other lock", err, nil)
+
+	s.refuseFor(h, 9*time.Second, tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+	time.Sleep(1700 * time.Millisecond)
+	h.Set(tlstest.Conduct{})
+	time.Sleep(5 * time.Second)
+	return h.node.Client().PoolStats().IdleConns == 0
+}
+
+// A firewall forgets all open connections, of which the pool has many.
+func droppedPoolStopsAHolder(s *scene) bool {
+	h := s.holdFrom(10*time.Millisecond, "rediss://127.0.0.1:1", tls.VersionTLS13, 30*time.Second)
+	defer h.close()
+	var requests sync.WaitGroup
+	for range 8 {
+		requests.Go(func() { _ = h.node.Ping(background) })
+	}
+	requests.Wait()
+
+	h.Stall(tlstest.Never)
+	h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never}) // so that the watch does not end the doubt
+	for range 10 {
+		_ = h.lock.Extend(background)
+		if h.node.Client().PoolStats().IdleConns == 0 {
+			return h.lock.Remaining() < 18*time.Second
+		}
+	}
+	return true
 }
 
 func spareOutlastsADemotion(s *scene) bool {

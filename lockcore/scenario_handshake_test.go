@@ -30,7 +30,12 @@ func (s *scene) holdOverTLS(ttl time.Duration) *tlsHolder {
 }
 
 func (s *scene) holdAt(url string, version uint16, ttl time.Duration) *tlsHolder {
+	return s.holdFrom(0, url, version, ttl)
+}
+
+func (s *scene) holdFrom(roundTrip time.Duration, url string, version uint16, ttl time.Duration) *tlsHolder {
 	h := &tlsHolder{Proxy: tlstest.New(s.t, s.newClient().links[0].connect)}
+	h.Set(tlstest.Conduct{RoundTrip: roundTrip})
 	h.Client.MaxVersion = version
 	h.Client.InsecureSkipVerify = true // the URL may have any name
 	var err error

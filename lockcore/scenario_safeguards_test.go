@@ -106,6 +106,8 @@ var safeguards = map[string]struct {
 	"endless stand-in":     {single: true, play: poolNeverReturns},
 	"stand-in alone":       {single: true, play: standInLocksOthersOut},
 	"retired stand-in":     {single: true, play: standInOutlastsADemotion},
+	"shared stand-in":      {single: true, play: standInDelaysAnotherLocker},
+	"serial cleanup":       {single: true, play: droppedPoolStopsAHolder},
 	"retired spare":        {single: true, play: spareOutlastsADemotion},
 	"closed spare":         {single: true, play: closedSpareIsHandedOut},
 	"former user":          {single: true, play: formerUserReachesASpare},

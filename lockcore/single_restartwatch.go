@@ -170,16 +170,12 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.DedicatedConn, isFirs
 	defer w.conn.Store(nil)
 	defer t.Close()
 
-	// Before anything else, since a new client waits only for holderGrace. The pool's own check-in reports errors.
-	isCheckedIn := !isFirst && s.checkIn(&watchConn{t, t.FirstReply()}) == nil
 	run, isPrimary := w.greet(t, isFirst)
 	if !isPrimary {
 		return false
 	}
 	checkedIn := s.latest.load()
 	known := s.known.load()
-	w.handleServing(run)
-	t.Settle(isCheckedIn)
 	s.need.setWatched(true)
 
 	w.giveWayIfCrowded(t)
@@ -218,10 +214,16 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.DedicatedConn, isFirs
 // greet is identify for a new connection. It acts on a server that may have changed.
 func (w *serverWatch) greet(t *node.DedicatedConn, isFirst bool) (run string, stay bool) {
 	s := w.server
+	// Before anything else, since a new client waits only for holderGrace. The pool's own check-in reports errors.
+	isCheckedIn := !isFirst && s.checkIn(&watchConn{t, t.FirstReply()}) == nil
 	run, stay = w.identify(t)
+	if !stay {
+		return run, false
+	}
+	w.handleServing(run)
+	t.Settle(isCheckedIn) // before the review, which may need the pool
 
 	switch {
-	case !stay:
 	case isFirst && run != s.latest.load():
 		_ = s.checkIn(t)
 	case run == "" && w.interrupted.Load():
@@ -234,7 +236,7 @@ func (w *serverWatch) greet(t *node.DedicatedConn, isFirst bool) (run string, st
 	}
 
 	// The next renewal, which repeats a refused check-in, may be due only after the quarantine.
-	isUncheckedRun := stay && s.state() == stateUnchecked && run != s.latest.load()
+	isUncheckedRun := s.state() == stateUnchecked && run != s.latest.load()
 	if isUncheckedRun {
 		s.locker.sawQuarantine(0)
 		s.renewals.addAll()

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -29,9 +30,10 @@ type DedicatedConn struct {
 	broken      chan struct{}
 	invalidated chan struct{}
 
-	dialer         *tlsDialer // nil unless the node has made the connection, with TLS
-	endReservation func()     // see [Node.reserveDial]
-	first          *redis.Cmd // see FirstReply
+	dialer         *tlsDialer  // nil unless the node has made the connection, with TLS
+	endReservation func()      // see [Node.reserveDial]
+	first          *redis.Cmd  // see FirstReply
+	isOnReplica    atomic.Bool // as INFO has shown
 
 	calling    chan struct{} // full from a request until its replies; it guards the next four
 	lacksName  bool
@@ -295,6 +297,7 @@ func (t *DedicatedConn) Info() (string, error) {
 	}
 	t.lacksInfo = isRejection(replies[0].err)
 	if InfoField(replies[1].text, "role") == "slave" {
+		t.isOnReplica.Store(true)
 		t.node.endpoint.demotion.generation.Add(1)
 	}
 	return replies[0].text + replies[1].text, nil

@@ -13,8 +13,8 @@ import (
 const (
 	// maxSpares are enough for a Locker's pool, watch and subscription. More would take places near maxclients.
 	maxSpares = 3
-	// longestLogin is the number of replies after which a connection has certainly served a request.
-	longestLogin = 8
+	// longestLogin is the number of replies after which a connection has, as a rule, logged in and served a request.
+	longestLogin = 5
 )
 
 // keepSpare keeps a connection for the next dial, until it expires.

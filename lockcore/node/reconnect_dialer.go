@@ -170,10 +170,9 @@ func (d *tlsDialer) begin(ctx context.Context, c connector) (*ownSetup, error) {
 }
 
 func (d *tlsDialer) dial(ctx context.Context, c connector) (net.Conn, error) {
-	began := time.Now()
 	raw, err := dialTraced(ctx, c.dial)
 	if err != nil {
-		d.recordFailedDial(err, time.Since(began))
+		d.recordFailedDial(err)
 	}
 	return raw, err
 }

@@ -63,7 +63,10 @@ func (n *Node) defersToDedicated(ctx context.Context, d *tlsDialer) bool {
 func (t *DedicatedConn) Settle(mayStandIn bool) {
 	defer t.endReservation()
 	n := t.node
-	if !mayStandIn || n.topology != Single || !n.IsBusy() {
+	if !mayStandIn || n.topology != Single || !n.IsBusy() || t.isOnReplica.Load() {
+		return
+	}
+	if DriverOf(n).isShared() { // the other Lockers check in only on connections of the pool and of subscriptions
 		return
 	}
 
@@ -150,6 +153,10 @@ func (t *DedicatedConn) process(ctx context.Context, r request) (first error) {
 	select {
 	case t.calling <- struct{}{}:
 	case <-ctx.Done():
+		return r.fail(ctx.Err())
+	}
+	if ctx.Err() != nil { // a late script could shorten a TTL
+		<-t.calling
 		return r.fail(ctx.Err())
 	}
 

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -18,9 +19,9 @@ const (
 	longestTimeoutPause = 4 * time.Second
 	// queueTime is how long a refusal or a late reply shows that the server may have a queue of handshakes.
 	queueTime = 10 * time.Second
-	// nearbyRoundTrip limits the refusals that count so. A probe costs two round trips more than a new handshake,
-	// which a distant holder cannot spare after an empty restart.
-	nearbyRoundTrip = 30 * time.Millisecond
+	// A refusal counts as a sign of a queue only if the server has once replied within nearbyReply. A probe costs two
+	// round trips more than a new handshake, which a distant holder cannot spare after an empty restart.
+	nearbyReply = 75 * time.Millisecond
 )
 
 // dialerState is what a [tlsDialer] assumes of its server.
@@ -41,7 +42,9 @@ func (s dialerState) mayHaveQueue() bool { return s == serverStarting || s == se
 
 // history has the events from which the state follows.
 type history struct {
-	hasFailed   bool // since the last PING that had its reply in time
+	hasFailed   bool  // since the last PING that had its reply in time
+	isNearby    bool  // see nearbyReply
+	lastAwaited Stage // by the newest setup, for the error of a dial that gives up
 	refusedAt   time.Time
 	busyUntil   time.Time
 	heldFrom    time.Time     // the last accept, or late reply
@@ -110,6 +113,7 @@ func (d *tlsDialer) admit(ctx context.Context, s *setup, c connector) bool {
 	d.pending = append(d.pending, s)
 	d.heldFrom = s.accepted
 	d.latest = c
+	d.lastAwaited = TLS
 	d.yieldIfBusy()
 	return true
 }
@@ -122,6 +126,7 @@ func (d *tlsDialer) admitPing(s *setup) bool {
 		return false
 	}
 	s.awaits = Hello
+	d.lastAwaited = Hello
 	return true
 }
 
@@ -159,33 +164,35 @@ func (d *tlsDialer) giveUp(cause error) error {
 	if !errors.Is(cause, context.Canceled) {
 		d.hasFailed = true
 	}
-	if len(d.pending) == 0 {
-		return &StageError{Dial, cause}
-	}
-	return &StageError{d.pending[len(d.pending)-1].awaits, cause}
+	return &StageError{cmp.Or(d.lastAwaited, Dial), cause}
 }
 
 // recordReply takes the time that one step of a setup has taken.
 func (d *tlsDialer) recordReply(took time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.isNearby = d.isNearby || took <= nearbyReply
 	if took <= urgentHold {
 		return
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
 	d.hasFailed = true
 	d.heldFrom = time.Now()
 	d.busyUntil = time.Now().Add(queueTime)
 	d.yieldIfBusy()
 }
 
-func (d *tlsDialer) recordFailedDial(err error, took time.Duration) {
-	d.recordFailure(err)
-	if !hasErrno(err, systemErrnos.refused) {
+func (d *tlsDialer) recordFailedDial(err error) {
+	if errors.Is(err, context.Canceled) { // by this side
 		return
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if took <= nearbyRoundTrip {
+	d.fail(err)
+	d.lastAwaited = Dial
+	if !hasErrno(err, systemErrnos.refused) {
+		return
+	}
+	if d.isNearby {
 		d.refusedAt = time.Now()
 	}
 	d.lostBefore = time.Now()
@@ -193,11 +200,8 @@ func (d *tlsDialer) recordFailedDial(err error, took time.Duration) {
 	d.wakeDials()
 }
 
-// recordFailure takes the error of a dial or a read.
+// recordFailure takes the error of a read.
 func (d *tlsDialer) recordFailure(err error) {
-	if errors.Is(err, context.Canceled) { // by this side
-		return
-	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.fail(err)
@@ -207,6 +211,7 @@ func (d *tlsDialer) recordFailure(err error) {
 func (d *tlsDialer) recordWaste() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.lastAwaited = Hello
 	d.lengthenPause()
 	go d.prepareSpare(time.Until(d.pausedUntil))
 }
