@@ -87,8 +87,23 @@ func slowHandshakesStopAHolder(s *scene) bool {
 	return s.slowSetupStopsAHolder(tlstest.Conduct{BeforeTLS: 4 * time.Second})
 }
 
-func slowLoginsStopAHolder(s *scene) bool {
-	return s.slowSetupStopsAHolder(tlstest.Conduct{BeforeLogin: 4 * time.Second})
+func slowLoginsStopAHolderOrAReader(s *scene) bool {
+	slow := tlstest.Conduct{BeforeLogin: 4 * time.Second}
+	if s.slowSetupStopsAHolder(slow) {
+		return true
+	}
+	time.Sleep(time.Minute)
+
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	_ = h.locker.Close()
+	s.refuseFor(h, 0, slow)
+	for began := time.Now(); time.Since(began) < 30*time.Second; time.Sleep(100 * time.Millisecond) {
+		if h.node.Ping(background) == nil {
+			return false
+		}
+	}
+	return true
 }
 
 func (s *scene) slowSetupStopsAHolder(slow tlstest.Conduct) bool {
@@ -223,8 +238,11 @@ func eachRequestBeginsAHandshake(s *scene) bool {
 	h := s.holdOverTLS(30 * time.Second)
 	defer h.close()
 	_ = h.locker.Close() // requests would wait for its watch anyway
+	s.refuseFor(h, 0, tlstest.Conduct{Refuses: true})
+	for range 2 { // the first finds the pool's connection closed
+		_ = h.node.Ping(background)
+	}
 	h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
-	s.nodes[0].restart(s.nodes[0].save())
 	for range 10 {
 		time.Sleep(50 * time.Millisecond)
 		go func() { _ = h.node.Ping(background) }()

@@ -74,7 +74,7 @@ var safeguards = map[string]struct {
 	"marker TTL":      {single: true, play: snapshotPredatesTheTTL},
 
 	"abandoned handshake":   {single: true, play: slowHandshakesStopAHolder},
-	"abandoned login":       {single: true, play: slowLoginsStopAHolder},
+	"abandoned login":       {single: true, play: slowLoginsStopAHolderOrAReader},
 	"unread login":          {single: true, play: lateReplyReachesTheNextRequest},
 	"patient holder":        {single: true, play: silentProxyLetsANewClientIn},
 	"busy after a restart":  {single: true, play: earlierLoadLetsANewClientIn},
