@@ -23,10 +23,27 @@
 // that returns among very many locks is up from its first reply: its copy of a lock is AnswerPending until
 // that lock is read again, and the Snapshot is not Complete until all are.
 //
+// # Terms
+//
+//   - An inspection is one call of Look, Get, Watch or Stream. A member is one of its servers, which users call a
+//     node, and a job is one request to a member. A member is busy while its job runs, and late once a poll has
+//     stopped waiting for that job.
+//   - A question asks a member for one key, and a sample is the reply. Facts are what a server says about itself.
+//   - The voters of a key are the members that should have it: all, or in a cluster the owner of its slot. A ballot
+//     is one voter's sample. To classify a key is to have package judge derive a verdict from its ballots.
+//   - A pass is one complete scan of a member's keys. The rotation is the order in which a Watch reads known keys
+//     when there are too many for one poll.
+//   - A group is the keys whose names differ only in an ID, such as lock:order:*. A possible lock is a key that may
+//     also be data. A hold lasts from one acquisition of a lock to its release or expiry.
+//   - A companion is an auxiliary key of a lock, such as its queue of waiters; it is orphaned if the lock does not
+//     exist. Parts are the keys of a lock that a library spreads over several keys.
+//   - A key's idle time is how long no client has accessed it. A trace reads the clients' commands with MONITOR.
+//   - A plan describes the release of one lock, with a step for each node. A guard uses Redis's WATCH command to
+//     detect writes to keys until they are released. Those watches are unrelated to [Inspector.Watch].
+//
 // # Files
 //
-// The name of a file begins with its topic. A member is one server of an inspection, which users call a node,
-// and a job is one request to a member.
+// The name of a file begins with its topic.
 //
 //   - inspector, config, inspection: the calls, their settings, and the jobs and replies of one call.
 //   - watch: the loop of a Watch. watch_poll_interval.go decides when the next poll begins, and

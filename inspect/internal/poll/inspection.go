@@ -21,15 +21,15 @@ const (
 	forStream         // each key is found once, by one server, and classified once
 )
 
-// inspection is one Look, Get, Watch or Stream. One goroutine calls its methods; that goroutine starts
-// others for requests and receives their reports. There is no cleanup when the context ends: a request in
-// flight shares no mutable state, and ends within its server's timeout.
+// inspection is one Look, Get, Watch or Stream. One goroutine calls its methods; that goroutine starts others for
+// requests and receives their reports. Nothing needs cleaning up when the context ends: a request in flight shares no
+// mutable state, and ends within its server's timeout.
 type inspection struct {
 	table
 	inspector   *Inspector
 	purpose     purpose
 	match       []string
-	followed    []string       // globs for the groups that a search has found; replaced, never modified
+	followed    []string       // globs of the lock groups found outside match; replaced, never modified
 	narrowed    bool           // match has lost a glob, so the table may have keys that no longer match
 	history     *judge.History // guarded by the table's mutex
 	leaders     *judge.LeaderCheck
@@ -72,13 +72,13 @@ func newInspection(i *Inspector, p purpose) *inspection {
 // job describes one request to a member. It becomes a [store.Request].
 type job struct {
 	keys                    []*knownKey
-	rotated                 []*knownKey          // the keys that the rotation has picked
+	rotated                 []*knownKey          // further keys to read, whose turn in the rotation has come
 	forceRead               func(*knownKey) bool // selects keys whose value is read even if it seems unchanged; nil is none
 	companionsDue           func(*knownKey) bool // selects keys whose companions are read; nil is all
 	inBackground, isSettled func(*knownKey) bool // see [store.Question]; both are nil for none
 	budget                  float64              // the share of the server's time that is left for the scan
 	find                    *store.Find          // the scan's budget and limit; nil for no scan
-	presumedNames           []string             // keys to treat as found by that scan
+	presumedNames           []string             // are read as if the scan had found them
 	feed                    store.Feed           // if not nil, is read instead of the server
 	betweenPolls            bool                 // runs between two polls, and does not count towards their cost
 	facts, plain, retry     bool                 // see Facts, Plain and Retry of [store.Request]
@@ -91,7 +91,7 @@ type reply struct {
 	store.Report
 	from         *member
 	betweenPolls bool
-	slots        *slotCheck // nil unless the job has ended a scan of a shard
+	slots        *slotCheck // nil unless the job has completed the scan of a cluster shard
 }
 
 // startPoll launches the scheduler's job, amended by amend, on each member that is ready.
@@ -141,8 +141,8 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 	}()
 }
 
-// prepareRequest turns a job into a request. The request takes over the member's buffer of questions, and continues
-// the member's scan.
+// prepareRequest turns a job into a request. The request reuses the memory of m.questionBuffer for its list of keys to
+// read. If the job includes a scan, the scan resumes where the member's last job stopped.
 func (in *inspection) prepareRequest(m *member, j job) store.Request {
 	q := store.Request{
 		Find:       j.find,
@@ -241,8 +241,9 @@ func (in *inspection) applyReply(ctx context.Context, r reply) {
 	}
 }
 
-// storeProgress keeps the state of a member's scan. A failed request delivers no keys, so a pass that has ended in
-// such a request does not prove any key absent.
+// storeProgress saves how far a member's scan has come. If the request has failed, the keys that it found are lost. The
+// start times of the last complete scan then keep their old values, because a key that a complete scan has not
+// delivered is taken to be absent.
 func (m *member) storeProgress(p store.Progress, err error) {
 	if err != nil {
 		p.Began = m.scanned.Began
@@ -252,8 +253,9 @@ func (m *member) storeProgress(p store.Progress, err error) {
 	m.scanned = p
 }
 
-// markWithoutTTL queues the keys without a TTL for classification. It is called after a gap in the polls, during
-// which such a key may have changed hands without any visible change.
+// markWithoutTTL queues the keys without a TTL for classification. It is called when a node replies after a time
+// without polls. In that time a new holder may have written the same value, and without a TTL the new sample would look
+// just like the old one.
 func (in *inspection) markWithoutTTL(answers []store.Question) {
 	for n := range answers {
 		if answers[n].Sample.Never {
@@ -265,8 +267,9 @@ func (in *inspection) markWithoutTTL(answers []store.Question) {
 func (in *inspection) storeSample(m *member, a *store.Question) {
 	k, _ := a.From.(*knownKey)
 	if k == nil || k.dropped {
-		// The key is new, was dropped during the request, or has ended. A Stream on Redlock stores an absent key too,
-		// since the other nodes that have it will not report it again.
+		// The table lacks the key: it is new, was dropped during the request, or its lock has ended. If the server
+		// lacks it too, there is normally nothing to store. A Stream on Redlock is the exception: its scans report each
+		// name only once, so the key must be kept now in case other nodes have it.
 		_, voters := in.voters(a.Key)
 		streamNeedsIt := in.purpose == forStream && len(voters) != 1
 		if a.Sample.Presence == evidence.Absent && in.known[a.Key] == nil && !streamNeedsIt {
@@ -286,7 +289,8 @@ func (in *inspection) storeSample(m *member, a *store.Question) {
 	one := k.share(a.Sample, before)
 	in.take(k, at, one)
 	if one.Reading != before.Reading && one.Reading.Usable() && one.Reading.Recognised().Divided() {
-		// The scan misses parts that are free or on an unreachable server.
+		// This lock consists of several keys (parts). Add them all, since the scan cannot find a part that is free or
+		// on an unreachable server.
 		for _, part := range dialect.Parts(k.key) {
 			in.addPart(k.key, part)
 		}

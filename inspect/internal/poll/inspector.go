@@ -43,13 +43,13 @@ type Inspector struct {
 	hung       hungServers
 
 	refresh chan struct{} // requests an immediate poll
-	nudge   chan struct{} // a Get has read something that the running Watch lacks
+	nudge   chan struct{} // ends a Watch's pause, as when a Get has read a changed value
 	changed chan struct{} // the interval was changed
 
 	mu       sync.Mutex
 	interval time.Duration
 	visible  []string // the keys on screen; replaced, never modified
-	earlier  []string // keys of the locks that the last Watch ended with
+	earlier  []string // the keys that the previous Watch listed when it ended
 }
 
 // New returns an inspector of a deployment, with now as its clock.
@@ -154,14 +154,14 @@ func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
 	return in.compose().Snapshot, err
 }
 
-// Get reads these keys and never scans. A key that no node has is returned as a Lock that is Expired, or
-// Unknown if unreachable nodes could change the verdict. A free lock that only the first in its queue can
-// acquire has the finding "reserved". Get reads the values, unless [AsPoll]. While a Watch runs, the result includes
-// the lock's history, and the Watch is updated with what Get read. Errors and cancellation are as for
+// Get reads these keys and never scans. A key that no node has is returned as a Lock that is Expired, or Unknown if
+// unreachable nodes could change the verdict. A free lock that only the first waiter in its queue can acquire has the
+// finding "reserved". Get reads each key's value, unless ctx comes from [AsPoll]. While a Watch runs, the result
+// includes the lock's history, and the Watch is updated with what Get read. Errors and cancellation are as for
 // [Inspector.Look]. Once a quorum has replied, it waits only briefly for a node whose last request has timed out.
 //
-// Only Get returns a value that may be a secret, see [dialect.Libraries.Shows]. A scan reports its hash as
-// the token, and so does Get while a Watch runs, because their tokens must match.
+// Only Get returns a value that may be a secret, see [dialect.Libraries.Shows]. A scan reports a hash of such a value
+// as the token. While a Watch runs, Get reports the hash too, so that Get and Watch show the same token for a lock.
 func (i *Inspector) Get(ctx context.Context, keys ...string) (judge.Snapshot, error) {
 	return i.get(ctx, keys, i.config.MaskNamed)
 }

@@ -15,11 +15,11 @@ type member struct {
 	server store.Server
 	status judge.NodeStatus
 	facts  evidence.Facts
-	// firstLaunched is when its first job began.
+	// firstLaunched is when the member's first job began.
 	firstLaunched time.Time
-	// failedOver is when its address last moved to a new primary without an outage, or zero.
+	// failedOver is when the member's address last moved to a new primary without an outage, or zero.
 	failedOver time.Time
-	// master names the member that this one replicates, "" if there is none or no quorum is involved.
+	// master is the name of the member whose replica this member is. It is "" for a primary, and outside Redlock.
 	master string
 
 	busy           bool
@@ -27,7 +27,7 @@ type member struct {
 	questionBuffer []store.Question // the last job's buffer, for reuse
 	scanned        store.Progress
 	pace           pace
-	inbox          map[*knownKey]evidence.Sample // what a concurrent Get has read
+	inbox          map[*knownKey]evidence.Sample // samples from a concurrent Get, not yet in the table
 	fresh          bool                          // the user has requested a refresh, so the next poll reads all values
 	notices        store.Notices                 // nil without a subscription
 	unlisten       context.CancelFunc
@@ -35,24 +35,26 @@ type member struct {
 	checkedPasses  int     // see [watchScheduler.wakeRecords]
 
 	late    bool          // a Watch has stopped waiting for its job
-	jobTime time.Duration // how long its slowest recent job took
+	jobTime time.Duration // how long the slowest of its recent jobs took
 	// knownUnreachable is set in a Get if a running Watch or an earlier request got no reply from the server.
 	knownUnreachable bool
 
-	// These are for a shard. checked is the start of its last scan that was followed by a slot check, and previous
-	// that of the one before. feedBegan is when a Stream began to scan it.
+	// These fields are for a cluster shard. After some scans the shard is asked which of its hash slots have moved away
+	// (a slot check). checked is when the last such scan began, and previous is when the last but one began. feedBegan
+	// is when a Stream began to scan the shard.
 	checked, previous, feedBegan time.Time
 	unchecked                    bool // the last slot check failed
-	rescanning                   bool // the scan under way is for slots that it has received
+	rescanning                   bool // it is being scanned again, because slots have moved to it
 
 	failures    int    // consecutive failed requests
-	rematch     bool   // its scan still uses earlier globs
+	rematch     bool   // the globs have changed, so its scan must start again
 	interrupted bool   // its scan may have to start again, as after a failed request
 	refusal     string // the error of a server that is reachable but not serving
-	// eager is set by a refresh while the node is busy: if that request fails, the next has no backoff.
+	// eager is set if the user requests a Refresh while a request to the node is in flight. If that request fails, the
+	// node is retried at once, without the usual pause.
 	eager bool
-	// back is when the node was first queried after an outage, while its keys are still being reread. Older samples
-	// do not count. It is zero at other times.
+	// back is when the first successful request after an outage was sent. Samples from before that time do not count as
+	// votes. back is zero again once all keys have been reread from the node.
 	back time.Time
 
 	run      evidence.Facts // the last facts that had a run ID
@@ -61,8 +63,8 @@ type member struct {
 	// lost is the longest remaining TTL of its locks at its last restart, unknown before a restart.
 	lost    evidence.Maybe[time.Duration]
 	earlier judge.EarlierLocks
-	// moved is the address of the server that this one replaced, or "", and was is that server's last
-	// state.
+	// moved is the address of the old server that this member has replaced in a failover, or "". was is the last state
+	// of the old server.
 	moved string
 	was   judge.NodeState
 }
@@ -73,7 +75,7 @@ func (m *member) answers() bool {
 	case judge.NodeUp, judge.NodeReplica:
 		return true
 	case judge.NodeDenied:
-		// It may reject SCAN and still reply about keys.
+		// A server that denies SCAN may still allow reads of known keys.
 		return m.failures == 0
 	default:
 		return false
@@ -111,7 +113,9 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 		in.history.Notified(st.Name, m.notices.Endings())
 	}
 	if in.purpose == forGet {
-		st.Partial = f.Partial(evidence.Cluster) // a shard redirects the keys of other shards
+		// A Get needs no scan, and a shard redirects reads to the right server. So nothing is missed even if only one
+		// shard of a cluster is configured.
+		st.Partial = f.Partial(evidence.Cluster)
 	}
 	st.ClockOffset = evidence.Maybe[time.Duration]{}
 	if f.Clock.Known {
@@ -155,7 +159,7 @@ func (in *inspection) setState(m *member, state judge.NodeState, why string, now
 		if m.moved == "" {
 			return
 		}
-		old = m.was // it has replaced another server
+		old = m.was // the member is new after a failover, so compare with the old server's state
 	}
 
 	up := func(x judge.NodeState) bool { return judge.NodeStatus{State: x}.Up() }
@@ -167,7 +171,8 @@ func (in *inspection) setState(m *member, state judge.NodeState, why string, now
 	case up(state) && !up(old):
 		in.history.Add(judge.NodeBack(m.status.Name, "reachable again", !m.facts.Restarted.Before(since), now))
 	case !up(state) && up(old), state != old && downOrDenied(state) && downOrDenied(old):
-		// Clients may be locking on a node that rejects dlock, but not on one that is down.
+		// A change between down and denied is reported too: clients may still acquire locks on a node that only rejects
+		// dlock, but not on a node that is down.
 		in.history.Add(judge.NodeLost(m.status, now))
 	}
 }

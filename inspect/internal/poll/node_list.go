@@ -15,8 +15,8 @@ type memberList struct {
 	noServer []*member // a placeholder for keys whose slot has no server
 }
 
-// followServers adopts the deployment's current layout (primaries and shards), and starts a new lookup when
-// one is due. It waits for the lookup only before the first reply.
+// followServers adopts the deployment's current layout (primaries and shards), and starts a new lookup when one is due.
+// It waits for the lookup only while no server has replied or failed yet; later lookups run in the background.
 func (w *watch) followServers(ctx context.Context) {
 	i := w.inspector
 	d := i.deployment
@@ -98,7 +98,7 @@ func (in *inspection) adopt(l *store.Layout) {
 // since they are the best guess at what the new server has.
 func (m *member) replace(before *member) {
 	if before.server.Describe().Missing {
-		// It was a placeholder for a server that could not be found.
+		// The old member was only a placeholder for a server that could not be found, so this is no failover.
 		m.status.State = before.status.State
 		m.status.Since = before.status.Since
 		m.status.Error = before.status.Error
@@ -119,8 +119,8 @@ func (r *memberList) at(s store.Server) *member {
 	return nil
 }
 
-// voters returns the members that are queried for a key: all, or in a cluster the slot's owner. base is the
-// index of the first, or -1 if the slot has no owner.
+// voters returns the members that are queried for a key: all, or in a cluster the slot's owner. base is the index of
+// the first voter in r.members, or -1 if the slot has no owner.
 func (r *memberList) voters(key string) (base int, voters []*member) {
 	if !r.layout.Sharded() {
 		return 0, r.members
@@ -143,7 +143,8 @@ func (r *memberList) place(m *member, key string) int {
 	return -1
 }
 
-// shares returns the keys that each member is queried for.
+// shares distributes keys to the members, and is indexed like r.members. In a cluster each member gets the keys of its
+// own slots; otherwise each gets all keys.
 func (r *memberList) shares(keys []*knownKey) [][]*knownKey {
 	if !r.layout.Sharded() {
 		return slices.Repeat([][]*knownKey{keys}, len(r.members))
@@ -167,8 +168,8 @@ func (r *memberList) up() int {
 	return up
 }
 
-// sorter returns the Sort of a [store.Find]. That function sets apart the names of other shards, and calls ask to
-// turn the rest into questions.
+// sorter returns the function for the field Sort of a [store.Find], which gets the key names that m's scan has found.
+// It returns the names that belong to another shard as others, and passes the rest to ask, which decides what to read.
 func (r *memberList) sorter(
 	m *member, ask func(*member, []string) []store.Question,
 ) func([]string) ([]store.Question, []string) {

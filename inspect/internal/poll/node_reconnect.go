@@ -15,7 +15,7 @@ import (
 func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	m.failures++
 	m.status.NextTry = now.Add(in.retryPause(m, f))
-	// Earlier measurements would be taken for current ones.
+	// Clear the measurements from before the failure, or a snapshot would show them as current.
 	m.status.RTT = evidence.Maybe[time.Duration]{}
 	m.status.ReplicaLag = evidence.Maybe[time.Duration]{}
 	m.status.Commands = 0
@@ -44,8 +44,8 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 const (
 	// reconnectPause is shorter than the default interval, so that a node which is back is found by the next poll.
 	reconnectPause = 500 * time.Millisecond
-	// overloadPause, together with the timeout, gives a server that replies too late under a third of the usual
-	// polls.
+	// overloadPause is the longest pause before retrying a server whose reply has timed out. Each attempt then takes
+	// the timeout plus this pause, so an overloaded server gets less than a third of its usual polls.
 	overloadPause = 1500 * time.Millisecond
 )
 

@@ -8,9 +8,9 @@ import (
 	"dlock/inspect/judge"
 )
 
-// detectRestart notices by the run ID that a member has restarted, or that its address now leads to a former replica.
-// A server that is replaced between two polls is never seen to be down, but can lose locks all the same. The table
-// must still have the samples from before this reply.
+// detectRestart notices by the run ID that a member has restarted, or that its address now leads to a former replica. A
+// server that is replaced between two polls is never seen to be down, but can lose locks all the same. It must be
+// called before the reply's samples are stored, because it looks at the locks that the server had earlier.
 func (in *inspection) detectRestart(m *member, now time.Time) {
 	f := &m.facts
 	name := m.status.Name
@@ -18,7 +18,7 @@ func (in *inspection) detectRestart(m *member, now time.Time) {
 	known := m.run.RunID != ""
 	same := m.run.RunID == f.RunID || f.IsSiblingOf(&m.run)
 	switch {
-	case m.moved != "": // replace has begun the comparison
+	case m.moved != "": // [member.replace] has already set m.survival
 	case wasDown:
 		m.survival = survival{resumed: m.launched, before: m.run}
 	case known && !same && f.RunID != "":
@@ -34,21 +34,25 @@ func (in *inspection) detectRestart(m *member, now time.Time) {
 
 	switch {
 	case !known && f.Uptime.Known:
-		in.history.Away(name, f.Started()) // ages from earlier runs of dlock may predate it
+		// Treat the server's start as an outage, since lock ages that an earlier run of dlock has saved may be from
+		// before the start.
+		in.history.Away(name, f.Started())
 	case !known, same && !wasDown:
 	case same:
 		in.history.RanOn(name)
 	case f.FailedOver && wasDown:
-		m.moved = m.status.Addr // setState reports it
+		m.moved = m.status.Addr // makes setState add the event for the failover
 	case f.FailedOver:
-		in.history.Away(name, f.Replaced.Add(-time.Nanosecond)) // samples from Replaced on are the new primary's
+		// Date the outage just before f.Replaced, since samples taken at f.Replaced already come from the new primary.
+		in.history.Away(name, f.Replaced.Add(-time.Nanosecond))
 		in.history.Add(judge.NodeReplaced(name, judge.Failover{From: m.status.Addr, To: m.status.Addr}, now))
 		in.compareAfterFailover(m)
 	case !wasDown:
 		in.history.Away(name, f.Replaced)
 		in.history.Add(judge.NodeBack(name, "went down between refreshes, reachable again", true, now))
 	case f.Uptime.Known:
-		in.history.Away(name, f.Started()) // clients may have reached it long before dlock did
+		// Date the outage by the server's start, since clients may have used the server long before dlock reconnected.
+		in.history.Away(name, f.Started())
 	}
 	m.run = *f
 }
@@ -69,14 +73,16 @@ func (in *inspection) compareAfterFailover(m *member) {
 	}
 }
 
-// isOfOldPrimary reports whether a sample predates a failover without an outage. A permission error stays valid.
+// isOfOldPrimary reports whether a sample was read before a failover in which the member's address never stopped
+// replying. It is false for a read that was denied, since permissions are assumed to be unchanged.
 func (m *member) isOfOldPrimary(one evidence.Sample) bool {
 	return one.Presence != evidence.Forbidden && one.Sent().Before(m.failedOver)
 }
 
 const (
 	maxEarlierLocks = 256
-	// steadyHold is the age of a lock that is unlikely to be released just around a restart.
+	// steadyHold is the age from which a lock counts as steady: it is unlikely that its holder released it in the
+	// moment before a restart, so its absence afterwards suggests that the server has lost it.
 	steadyHold = time.Minute
 )
 
@@ -85,10 +91,11 @@ const (
 // restart.
 type restart struct {
 	at      time.Time             // when the restart was noticed
-	aofSize evidence.Maybe[int64] // before the restart
-	open    []earlierLock         // those whose fate is not known yet
+	aofSize evidence.Maybe[int64] // the size of the append-only file before the restart
+	open    []earlierLock         // the locks not yet known to have survived or vanished
 
-	// These say that some earlier lock has survived, that some is missing, and that a missing one was steady.
+	// Of the locks from before the restart, at least one has survived (kept), at least one is gone (missing), and at
+	// least one that is gone had been held for steadyHold or longer (steadyMissing).
 	kept, missing, steadyMissing bool
 	proven                       bool // the server has lost locks
 }

@@ -10,20 +10,22 @@ import (
 )
 
 const (
-	// timeoutGrace is added to a server's timeout when a Watch waits for it, so that both a reply and a timeout are
-	// reported in the poll that caused them.
+	// timeoutGrace is how much longer than a server's timeout a Watch waits for the server. A request that times out is
+	// thus reported in the poll that sent it, and not in the next poll.
 	timeoutGrace = 50 * time.Millisecond
-	// minLateAfter is longer than the delay from a TCP retransmission or from a server's fork.
+	// minLateAfter is the least time that a poll waits for a slow member once enough others have replied. It exceeds
+	// the harmless delays from a TCP retransmission or from a server that forks to save its data.
 	minLateAfter = 500 * time.Millisecond
 )
 
 // awaitReplies receives replies until no member is busy or ctx ends.
 //
-// A Watch waits for at most the longest timeout, and less for a minority that is far slower than usual. It then marks
-// those members as late. Their jobs go on, and only a timeout makes them down.
+// A Watch waits for at most the longest timeout of the members. It stops earlier if enough members have replied and the
+// rest are far slower than usual. The members that are still busy are then marked as late. Their jobs go on, and they
+// count as down only if a job times out.
 //
-// A timeout applies to one round trip, and a job has several. So a Watch keeps waiting for the members that a quorum
-// needs, as long as they keep replying.
+// A timeout applies to one round trip, and a job has several round trips. So a Watch waits beyond the timeout for the
+// members that a quorum needs, as long as each of their round trips ends in time.
 //
 // A Get waits only briefly for the members that are known to be unreachable.
 func (in *inspection) awaitReplies(ctx context.Context) {
@@ -46,7 +48,7 @@ func (in *inspection) awaitReplies(ctx context.Context) {
 				deadline = time.After(more + timeoutGrace)
 				continue
 			}
-			if in.replied() > 0 { // if none has replied, the link may be slow for all
+			if in.replied() > 0 { // if no member has replied, dlock's own link may be the slow part
 				in.markLate()
 			}
 			return
@@ -122,8 +124,9 @@ func (in *inspection) replied() int {
 }
 
 // lateAfter returns how much longer to wait once enough members have replied. The wait is longer if the link is slow
-// for all members, if a member is always slow, or if the user has raised the timeout. For a member that has never
-// replied only the timeout matters, since it has no samples that could be outdated.
+// for all members, if a member is always slow, or if the user has raised the timeout. A member that has never replied
+// gets only the wait that follows from its timeout: going on without it is harmless, since it has no old samples that
+// could mislead.
 func (in *inspection) lateAfter(othersTook time.Duration) time.Duration {
 	wait := briefWait(in.longestTimeout())
 	for _, m := range in.members {
@@ -152,8 +155,8 @@ func (in *inspection) markLate() {
 
 func (m *member) expectedJobTime() time.Duration { return m.jobTime * 3 / 2 }
 
-// isStalled reports whether a late member has exceeded its timeout. It may be marked as down only much later, because
-// of a retry or a tunnel's login.
+// isStalled reports whether a late member has been silent for longer than its timeout. Its job may fail, and so mark
+// the member as down, only much later, because the store first retries the request or logs in to a tunnel again.
 func (m *member) isStalled(now time.Time) bool {
 	if !m.late || m.timeLeft(now) > 0 {
 		return false
@@ -185,9 +188,9 @@ func (m *member) recordJobEnd(now time.Time, err error) {
 	}
 }
 
-// discountLate ignores the old sample of a late voter, unless another voter's current sample has the same value.
-// Otherwise each lock that has changed hands since would seem to have left a key on the late voter. last is the key's
-// lock in the last snapshot, or nil.
+// discountLate takes the vote from each late voter, whose sample is from an earlier poll, unless a current sample from
+// another voter has the same value. Otherwise each lock that has changed hands since that poll would seem to have its
+// old token left on the late voter. last is the key's lock in the last snapshot, or nil.
 func discountLate(voters []*member, ballots judge.Ballots, last *judge.Lock) {
 	if len(voters) == 1 {
 		return
@@ -199,8 +202,9 @@ func discountLate(voters []*member, ballots judge.Ballots, last *judge.Lock) {
 	}
 }
 
-// stillLacksHold reports whether a degraded lock still has the same holder, whose token the late voter lacked in its
-// old ballot. A slow reply does not restore the token, so the lock stays degraded until the voter replies or is down.
+// stillLacksHold reports whether a lock that was degraded (held, but missing on some nodes) still has the same holder,
+// and old, the last ballot of a late voter, lacks that holder's token. The old ballot then keeps counting, so that the
+// lock stays degraded until the voter replies or is down. Being slow does not give the voter the token.
 func stillLacksHold(old *judge.Ballot, ballots judge.Ballots, last *judge.Lock) bool {
 	if last == nil || last.CopyVerdict() != judge.CopiesDegraded {
 		return false

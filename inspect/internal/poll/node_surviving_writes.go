@@ -10,17 +10,19 @@ import (
 // survival determines up to when a server has kept its writes through a restart or failover. A server loses its
 // newest writes first. So a surviving write proves that all earlier ones have survived, and nothing about later ones.
 type survival struct {
-	// resumed is when the new server was first queried, zero if there was no outage. Earlier samples are
-	// those of the old one.
+	// resumed is when the new server was first queried, zero if there was no outage. Samples from before that time come
+	// from the old server.
 	resumed time.Time
 	before  evidence.Facts // the old server's last facts
-	// newest is the latest time after which a surviving lock is known to have been written.
+	// newest is the latest time at which one of the surviving locks was known not to exist yet. That lock was written
+	// later, so all writes up to newest have survived.
 	newest   time.Time
 	survivor bool // some lock has survived
 }
 
-// compare checks by a key's last two samples whether it has survived the outage. Only an unchanged expiry shows that
-// no client has written the key again.
+// compare checks whether a key has survived the outage, given a sample from before it and a sample from after it. An
+// equal value is not enough to advance s.newest, since a client may have written the value again; the expiry must be
+// unchanged too.
 func (s *survival) compare(before, after *evidence.Sample) {
 	spansOutage := before.Sent().Before(s.resumed) && !after.Sent().Before(s.resumed)
 	if !spansOutage || before.Presence != evidence.Present {
@@ -49,7 +51,8 @@ func (s *survival) keptThrough(f *evidence.Facts) time.Time {
 	if aofLoaded || wasItsReplica {
 		return s.resumed
 	}
-	// A poll reads the replication offset last, but its locks are dated slightly later, when they are classified.
+	// A poll reads the replication offset after its keys, so the offset covers all locks of that poll. Those locks
+	// carry the slightly later time of their classification, which adding MinInterval covers.
 	read := old.At.Add(MinInterval)
 	if hasReplicated(f, old) && read.After(s.newest) {
 		return read
@@ -62,7 +65,7 @@ func hasReplicated(f, old *evidence.Facts) bool {
 	if old.ReplID == "" || !old.ReplOffset.Known {
 		return false
 	}
-	// An endpoint can lead to the replica before its promotion.
+	// During a failover, the address may lead to the replica before the replica has been promoted.
 	if f.Role == "replica" && f.ReplID == old.ReplID {
 		return f.ReplOffset.Known && f.ReplOffset.Value >= old.ReplOffset.Value
 	}

@@ -9,13 +9,14 @@ import (
 	"dlock/inspect/store"
 )
 
-// A release reads its lock several times. Once a Redlock node has timed out, the later reads still query it, so that
-// it counts as soon as it is back. But they wait only briefly for it if a quorum has replied.
+// A release reads its lock several times. Once a Redlock node has timed out, the later reads still query it, so that it
+// counts as soon as it is back. But once a quorum has replied, they wait only briefly for that node, or each read would
+// take a whole timeout.
 
 // hungFor is how long a timeout is remembered. It is long enough for a user to answer a prompt between two reads.
 const hungFor = time.Minute
 
-// hungServers has the time of each server's last request, if that has timed out.
+// hungServers remembers the servers whose last request has timed out, and when that happened.
 type hungServers struct {
 	mu       sync.Mutex
 	timedOut map[string]time.Time // by name
@@ -25,8 +26,8 @@ func isTimeout(err error) bool {
 	return err != nil && evidence.FailureOf(err).Cause == evidence.TimedOut
 }
 
-// recordResult remembers whether a request to a Redlock node has timed out. No other server can reply for a shard or
-// a single server, so those always get their whole timeout.
+// recordResult remembers whether a request to a Redlock node has timed out. It records nothing for a cluster shard or a
+// single server: no other server has their keys, so requests to them must always wait for the whole timeout.
 func (i *Inspector) recordResult(ctx context.Context, server store.Server, err error) {
 	if i.quorum == 1 || ctx.Err() != nil {
 		return
@@ -72,8 +73,8 @@ func staysHung(ctx context.Context, server store.Server) bool {
 	}
 }
 
-// within returns a read that fails if r has not ended within limit from now. r then goes on in the background until
-// its own timeout.
+// within returns a read that has the result of r, or fails if r has not ended within limit from now. After such a
+// failure, r goes on in the background until its own timeout.
 func (r pendingRead) within(limit time.Duration) pendingRead {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	go func() {

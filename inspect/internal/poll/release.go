@@ -17,11 +17,11 @@ import (
 // holds exactly the plan's token. The scripts run in parallel, and once. Then it rereads the key for a short while,
 // to report whether the lock stays free. A dry run sends nothing.
 //
-// If [judge.Plan.ComparesHold], it first reads the lock again, and sends nothing after a sign of a new hold. A plan
-// with a guard is sent only if the key has not been written; see [Inspector.Guard].
+// If [judge.Plan.ComparesHold], it first reads the lock again, and sends nothing if the lock seems to have been
+// acquired anew. A plan with a guard is sent only if the key has not been written; see [Inspector.Guard].
 //
-// Primaries and the owners of slots are looked up before sending and before each later read. Only a plan that a
-// demoted primary has rejected is retried, with all its checks.
+// Primaries and the owners of slots are looked up before sending and before each later read. A plan is tried a second
+// time only if it was rejected because its server has been demoted to a replica; all checks are then repeated.
 //
 // For a plan of [judge.PlanUndo] it reads first, writes only if the lock is free, and rolls back writes
 // that do not reach a quorum.
@@ -29,9 +29,9 @@ import (
 // Canceling ctx stops it before the first command, and afterwards only shortens the rereading: a release
 // that has begun is carried out on all nodes, within their timeouts.
 //
-// To release many locks, call it concurrently. At most 16 plans are sent at a time, and their
-// reads are batched. A server that has not responded for two seconds gets one release at a time
-// until it does; for the others its outcome is [judge.OutNotReached].
+// To release many locks, call it concurrently. At most 16 plans are sent at a time, and their reads are batched. A
+// server that has not responded for two seconds gets one release at a time until it responds again; the other releases
+// skip that server, with the outcome [judge.OutNotReached].
 func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judge.Result {
 	defer i.throttle.enter()()
 	if p.Undo {
@@ -89,7 +89,8 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 	if !p.Weak || p.Guard == nil {
 		return i.checkAndSend(ctx, p, dryRun, errs)
 	}
-	// The next holder may write the same value, and the new primary has not watched the key.
+	// Do not retry. The token is not unique, so only the guard could tell this holder from the next, and the guard has
+	// watched the key on the old primary, not on the new one.
 	for n, s := range p.Steps {
 		if s.Send {
 			e.Changed(n, judge.ChangeUnknown)
@@ -231,7 +232,8 @@ func (i *Inspector) readBack(ctx context.Context, e *judge.Execution) {
 	unconfirmed, _ := i.deployment.Trouble()
 	for n, s := range i.routed(e.Plan).Steps {
 		server := layout.Named(s.Node)
-		// A failover keeps the node's name, and a slot move does not.
+		// A new address under the same node name means a failover. If the key's slot has moved instead, the name
+		// differs too.
 		if addr := addressOf(server); s.Node == e.Nodes[n].Node && addr != e.Nodes[n].Addr {
 			e.Replaced(n, addr)
 		}
@@ -240,10 +242,12 @@ func (i *Inspector) readBack(ctx context.Context, e *judge.Execution) {
 		case s.Send && failingOver:
 			e.FailingOver(n, "a failover began during the release, so it may or may not have taken effect")
 		case !layout.Sharded() && slices.Contains(unconfirmed, s.Node) && e.Nodes[n].Outcome == judge.OutReleased:
-			e.Missed(n, errUnknownPrimary) // unlike a shard, a former primary does not redirect
+			// No sentinel confirms that this server is still the primary. Unlike a cluster shard, a former primary
+			// would reply without redirecting, so a read could not verify the release.
+			e.Missed(n, errUnknownPrimary)
 		default:
 			reads[n] = i.startRead(ctx, server, cmp.Or(s.Key, e.Plan.ID.Key))
-			if !s.Send && server != nil && i.isHung(s.Node) { // it has no release to verify
+			if !s.Send && server != nil && i.isHung(s.Node) { // nothing was sent to this node, so its reply matters little
 				reads[n] = reads[n].within(briefWait(server.Describe().Timeout))
 			}
 		}

@@ -28,8 +28,8 @@ type keyWatch struct {
 type guardWatches struct {
 	keys map[judge.NodeKey]keyWatch
 	list *watchedList
-	// queried says that [Inspector.Written] has checked the list. Writes before that check are recorded only in the
-	// list.
+	// queried says that list has been checked for writes, as by [Inspector.Written]. A write that such a check has
+	// found is recorded only in list, so a release must consult list even if keys is set.
 	queried bool
 	// order is higher for a guard that began later.
 	order int
@@ -48,17 +48,17 @@ type guards struct {
 	mu      sync.Mutex
 	watches map[*judge.Guard]guardWatches
 	begun   int
-	// shares has, for each node that was found full, how many connections all guards together may keep to it. It is
-	// cleared when the last guard ends.
+	// shares has, for each node that has run out of client connections, how many connections all guards together may
+	// keep to it. The map is cleared when the last guard ends.
 	shares map[string]int
 }
 
 // Guard makes the servers watch keys until ctx ends, for one release each; see [judge.Plan.Guarded]. Call it
 // before reading the locks that a user is to confirm. It returns nil for a store that cannot watch keys.
 //
-// If there are more keys than connections, the keys are watched in batches, and should be released in the order
-// given. A write to one of them then stops the whole list, as after [judge.Guard.ForList]; see
-// [judge.Plan.Overruling].
+// If there are more keys than connections, the keys are watched in batches, and should be released in the order given.
+// A write to any key then stops the release of all keys until the user confirms again, as after [judge.Guard.ForList];
+// see [judge.Plan.Overruling].
 //
 // Guard first counts the servers' free connections, and keeps to [judge.Guard.ConnectionLimit]. Without keys it only
 // counts. If a server turns out to be full, the guards close half of their connections to it.
@@ -111,9 +111,9 @@ func (i *Inspector) watchKeys(
 	return watches
 }
 
-// Written returns the keys of a guard that have or may have been written since it began, without stopping the release
-// of the others. The change is [judge.ChangeUnknown] for a key whose watch was lost. It closes the connections that
-// have seen a write, since they can show nothing more.
+// Written returns the keys of a guard that have or may have been written since the guard began. A write that is found
+// here does not stop the release of the other keys. The change is [judge.ChangeUnknown] for a key whose watch was lost.
+// Written closes each connection that has seen a write, since Redis cannot report a second write on it.
 func (i *Inspector) Written(ctx context.Context, g *judge.Guard) map[string]judge.Change {
 	list := i.guards.listToQuery(g)
 	if list == nil {
@@ -122,7 +122,8 @@ func (i *Inspector) Written(ctx context.Context, g *judge.Guard) map[string]judg
 	return list.changes(ctx, g)
 }
 
-// listToQuery returns nil if the guard is nil or has ended.
+// listToQuery returns a guard's connections as a list, and makes later releases consult that list; see
+// guardWatches.queried. It returns nil if the guard is nil or has ended.
 func (gs *guards) listToQuery(g *judge.Guard) *watchedList {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
@@ -242,11 +243,12 @@ type begunWatch struct {
 }
 
 // beginWatches checks all of a plan's watches before any step is sent, so that a lost watch does not leave the lock
-// released on only some nodes. A needed watch that could not be started counts as lost. A plan with a unique token
-// does without a lost watch, since its script compares the token.
+// released on only some nodes. A needed watch that could not be started counts as lost. If the plan's token is unique,
+// a lost watch is ignored and the step is sent unwatched, since the script's comparison of the token already protects
+// the next holder.
 //
-// routed is the plan with the servers that are responsible now. change is the reason, if any, for which the guard of
-// a list stops the plan.
+// routed is p with each step addressed to the server that has its key now. change is [judge.ChangeNone], unless the
+// guard watches several keys and has found a write that stops this plan.
 func (i *Inspector) beginWatches(ctx context.Context, p, routed judge.Plan) (begun []begunWatch, change judge.Change) {
 	begun = make([]begunWatch, len(p.Steps))
 	if p.Guard == nil {

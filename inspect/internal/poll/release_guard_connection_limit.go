@@ -13,8 +13,9 @@ import (
 
 // This file decides how many connections a guard may open.
 
-// connectionsLeft returns how many connections a new guard may open to each server. It stores the servers' free
-// connections in g. A lone key costs one connection, as any command does, so they are not counted for it.
+// connectionsLeft returns how many connections a new guard may open to each server. It asks the servers how many more
+// clients they accept, and stores the result in g. It skips that query for a single key while no other guard is open,
+// since such a guard needs just one connection, like any command.
 func (i *Inspector) connectionsLeft(ctx context.Context, layout *store.Layout, keys int, g *judge.Guard) int {
 	open := i.guards.connections()
 	if keys != 1 || open > 0 {

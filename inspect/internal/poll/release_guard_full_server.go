@@ -9,8 +9,8 @@ import (
 	"dlock/inspect/judge"
 )
 
-// The count of free connections can be wrong or missing: a proxy has its own limit, and a user may lack INFO. A
-// server is then known to be full only if it accepts no new connection while it replies on the open ones. A guard's
+// The count of free connections can be wrong or missing: a proxy has its own limit, and a user may lack INFO. A server
+// then counts as full if it accepts no new connection but still replies on a guard's open connections. A guard's
 // connections never reconnect, so a server that is down or has restarted is not mistaken for a full one.
 
 // giveBackToFullNodes checks whether the new guard g has used up a node's connections. If so, it closes all
@@ -24,7 +24,7 @@ func (gs *guards) giveBackToFullNodes(ctx context.Context, g *judge.Guard) (hasG
 		}
 		lists := gs.listsOpenTo(node)
 		if slices.ContainsFunc(lists, func(l *watchedList) bool { return l.getsReply(ctx, node) }) {
-			// One connection can still watch all keys, and no release should lose its guard altogether.
+			// Allow at least one connection: it can watch all keys, whereas with none the releases would be unguarded.
 			shares[node] = max(1, countOpenTo(node, lists)/2)
 		}
 	}
@@ -69,7 +69,8 @@ func (gs *guards) setShare(node string, share int) {
 	gs.shares[node] = share
 }
 
-// withinShares lowers a limit on connections, which is 0 for none, to the smallest share.
+// withinShares lowers a limit on connections, which is 0 for none, to the smallest number that a full node allows; see
+// guards.shares.
 func (gs *guards) withinShares(limit int) int {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
@@ -126,7 +127,7 @@ func (l *watchedList) openTo(node string) (batches []*watchedBatch) {
 	return batches
 }
 
-// getsReply checks one of the list's connections to a node.
+// getsReply reports whether a node still replies, by querying one of the list's open connections to it.
 func (l *watchedList) getsReply(ctx context.Context, node string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -139,7 +140,8 @@ func (l *watchedList) getsReply(ctx context.Context, node string) bool {
 	return isWatched
 }
 
-// giveBack closes at most the given number of the batches that a node watches. Their keys then count as not watched.
+// giveBack frees connections on a full node: it closes up to most of the batches that the node watches, and returns how
+// many. The keys of those batches then count as not watched.
 func (l *watchedList) giveBack(node string, most int) (closed int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -26,22 +26,25 @@ type watchedList struct {
 	mu sync.Mutex
 	// addrs has, by name, the address of each node that has lost none of its watches.
 	addrs map[string]string
-	// Each confirmation by the user begins a round, numbered from 0. In the rounds below checked, the whole list has
-	// been checked. In the rounds below stopped, a check has found a write.
+	// Each confirmation by the user begins a round, numbered from 0. The field checked is 1 + the last round in which
+	// all batches were checked for writes. The field stopped is 1 + the last round in which a check found a write. Both
+	// are 0 if there was no such round.
 	checked, stopped int
 }
 
-// watchedBatch is consecutive keys of a list, or of one hash slot.
+// watchedBatch is the keys of a list that share one connection to each server. They are consecutive in the list, or
+// have the same hash slot.
 type watchedBatch struct {
 	watches map[string]store.ListWatch // by node
-	ends    []context.CancelFunc       // close their connections
+	ends    []context.CancelFunc       // each closes the connection of one watch
 	// alone says that the batch is a single key with its own connections.
 	alone   bool
 	written bool
 	// isGivenBack says that its connections were closed to make room on a server.
 	isGivenBack bool
-	// admitted is nil until the batch's last check, after which dlock itself writes its keys. It is then a copy of
-	// watchedList.addrs.
+	// admitted is nil until the batch is checked for the last time, just before its keys are released. Later checks
+	// would only see dlock's own writes. admitted is then set to a copy of watchedList.addrs: the nodes that have
+	// watched the keys without a break.
 	admitted map[string]string
 }
 
@@ -54,7 +57,8 @@ func (b *watchedBatch) close() {
 	b.ends = nil
 }
 
-// change returns what a write to the batch means for each of its keys: that key was written, or only may have been.
+// change returns what is known about each key of a batch that has seen a write. If the batch has one key, that key was
+// written. Otherwise the key only may have been, since Redis does not say which watched key has changed.
 func (b *watchedBatch) change() judge.Change {
 	if b.alone {
 		return judge.ChangeWritten
@@ -210,7 +214,9 @@ func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
 	switch b := l.batchOf[p.ID.Key]; {
 	case b != nil && b.written:
 		return b.change()
-	case b != nil && b.admitted != nil: // it is no longer watched, so it must not wait
+	case b != nil && b.admitted != nil:
+		// The batch is already being released and is no longer watched, so waiting for another confirmation would leave
+		// its keys unguarded.
 	case round < l.stopped:
 		return judge.ChangeHeldBack
 	}
@@ -232,7 +238,7 @@ func (l *watchedList) changes(ctx context.Context, g *judge.Guard) map[string]ju
 				lost++
 			}
 		}
-		if lost == len(b.watches) { // its connections would still count towards the limit
+		if lost == len(b.watches) { // nothing is watched any more, so free the batch's connections
 			b.close()
 		}
 		if b.written {
@@ -254,8 +260,9 @@ func (l *watchedList) pendingOf(g *judge.Guard) (batches []*watchedBatch) {
 	return batches
 }
 
-// check queries the watches of batches. Each node gets one query at a time: a server runs them in turn anyway,
-// and the last of many would time out. A node that has lost a watch is not queried again, since it may be down.
+// check queries the watches of batches. Each node gets one query at a time: a server runs queries one after another
+// anyway, so if many were sent at once, the last would time out. A node that has lost a watch is not queried again,
+// since it may be down.
 func (l *watchedList) check(ctx context.Context, round int, batches []*watchedBatch) {
 	var results sync.Mutex
 	var checking sync.WaitGroup

@@ -15,8 +15,8 @@ const (
 	// keysAtOnce is how many keys a server is asked to watch concurrently. A server serves all connections in turn,
 	// so with more keys each reply would take as long as the whole list, and time out.
 	keysAtOnce = 2000
-	// watchRetries is how often a watch is tried again after a transient failure, on a server that has
-	// accepted another one. Any other server may be down, and gets one retry.
+	// watchRetries is how often a watch is tried again after a transient failure, if the server has already accepted
+	// another watch. A server that has accepted none may be down, and gets only one retry.
 	watchRetries = 3
 )
 
@@ -33,7 +33,7 @@ type stateReport func(key string, state judge.WatchState)
 // watchOpener opens the connections of one guard, concurrently for all servers.
 type watchOpener struct {
 	inspector *Inspector
-	complete  atomic.Int64 // the servers that watch all keys
+	complete  atomic.Int64 // counts the servers that have accepted all their watches
 }
 
 func (o *watchOpener) open(ctx context.Context, server store.Server, requests []*watchRequest, report stateReport) {
@@ -44,7 +44,9 @@ func (o *watchOpener) open(ctx context.Context, server store.Server, requests []
 		if !accepted {
 			return o.hasQuorum() && staysHung(ctx, server)
 		}
-		// A full proxy queues new connections. Each retry would keep the application's connections waiting too.
+		// The server has accepted other watches, so a timeout while connecting suggests a proxy at its connection
+		// limit. Such a proxy queues new connections, and each retry would delay the application's connections in that
+		// queue.
 		return evidence.FailureOf(timeout).Unsent && !o.inspector.guards.hasShare(server.Describe().Name)
 	}
 	openWatches(ctx, requests, skipsRetry, report)
@@ -54,8 +56,8 @@ func (o *watchOpener) open(ctx context.Context, server store.Server, requests []
 	}
 }
 
-// hasQuorum reports whether a quorum of Redlock nodes watches the keys. Any new holder must then write to one of
-// them.
+// hasQuorum reports whether a quorum of Redlock nodes watches the keys. A new holder needs a quorum too, so it must
+// then write to at least one node that watches.
 func (o *watchOpener) hasQuorum() bool {
 	quorum := o.inspector.quorum
 	return quorum > 1 && o.complete.Load() >= int64(quorum)
@@ -127,7 +129,8 @@ func (r *watchRequest) retry(ctx context.Context, accepted bool) judge.WatchStat
 		}
 		r.err = r.open()
 	}
-	// Some proxies reject a command by closing the connection. One that is down fails earlier, while connecting.
+	// Some proxies reject a command by closing the connection. With a proxy that is down, connecting would already have
+	// failed.
 	if !accepted && brokeAfterConnecting(first) && brokeAfterConnecting(r.err) {
 		return judge.WatchRejected
 	}

@@ -8,7 +8,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// Some servers let a connection watch only one hash slot. A list then needs more connections than usual.
+// Some servers let a connection watch only keys of the same hash slot. A guard of many keys then needs a connection for
+// each slot, which may be more than MaxGuarded.
 
 // batchesBySlot returns batches of up to size keys of one slot each, in the order of their first keys.
 func batchesBySlot(keys []string, size int, slotOf func(string) int) (batches [][]string) {

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxSending is how many plans are sent at a time. The next one waits for a reply, so a slow
-	// server slows the release instead of collecting a backlog.
+	// maxSending is how many plans are sent at a time. A further plan waits until one of them is done, so a slow server
+	// slows the release instead of collecting a backlog.
 	maxSending = 16
 	// unresponsiveAfter is how long all requests to a server have to fail before releases stop
 	// waiting for it. A shorter stall, such as a fork, only delays them.
@@ -25,11 +25,12 @@ const (
 // throttle bounds the load that concurrent calls of Execute put on the servers.
 type throttle struct {
 	slots chan struct{} // one for each plan that is being sent
-	// Rereads are batched in two groups, since one read masks either all values or none.
+	// These combine the rereads of concurrent plans into one Get. A Get replaces either all secret values with hashes
+	// or none, so plans whose token is such a hash use masked, and the other plans use plain.
 	plain, masked store.Batcher[string, reread]
 	lookups       store.Batcher[struct{}, bool]
 	lookedUp      time.Time // when the last lookup ended; used only inside lookups.Do
-	failingOver   bool      // the result of that lookup; likewise
+	failingOver   bool      // whether that lookup found a failover; used only inside lookups.Do
 
 	mu      sync.Mutex
 	active  int                     // calls of Execute
@@ -70,8 +71,8 @@ func (t *throttle) enter() (leave func()) {
 	}
 }
 
-// inSlot calls do when a slot is free. After the end of ctx it calls do without one, and do must
-// then send nothing.
+// inSlot calls do as soon as fewer than maxSending other calls are running. If ctx ends first, inSlot calls do at once,
+// and do must then send nothing.
 func (t *throttle) inSlot(ctx context.Context, do func()) {
 	select {
 	case t.slots <- struct{}{}:
@@ -82,7 +83,8 @@ func (t *throttle) inSlot(ctx context.Context, do func()) {
 }
 
 func (t *throttle) stateOf(server store.Server) *serverState {
-	name := "" // a program's own Server type need not be comparable
+	// The map is keyed by name, since a caller's implementation of Server may not be usable as a map key.
+	name := ""
 	if server != nil {
 		name = server.Describe().Name
 	}
@@ -113,8 +115,9 @@ func (t *throttle) record(state *serverState, err error, now time.Time) {
 	}
 }
 
-// admit decides whether a release is sent. An unresponsive server gets one at a time, which shows
-// when it is back. The others fail at once: each would hold a slot until its timeout.
+// admit decides whether a release is sent to a server. An unresponsive server gets one release at a time, whose reply
+// shows when the server is back. Further releases to it fail at once, since each would use up one of the maxSending
+// slots until its timeout.
 func (t *throttle) admit(state *serverState) (done func(), err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -155,9 +158,9 @@ func (t *throttle) skipUnresponsive(in *inspection) {
 	}
 }
 
-// lookUp asks whether a failover is in progress, and then finds the primaries and the owners of slots. In this order,
-// a failover that ends between the two steps shows as a new address. Concurrent releases share a lookup for
-// lookupShared.
+// lookUp asks whether a failover is in progress, and then finds the primaries and the owners of slots. The order
+// matters: in the reverse order, a failover that ends between the two steps would be missed by both. Concurrent
+// releases share a lookup for lookupShared.
 func (i *Inspector) lookUp(ctx context.Context) (failingOver bool) {
 	t := &i.throttle
 	if ctx.Err() != nil {
@@ -194,17 +197,17 @@ func (i *Inspector) send(ctx context.Context, server store.Server, a evidence.Ac
 // pendingRead waits for the result of a read. It may be called more than once.
 type pendingRead func() (*evidence.Sample, *evidence.Facts, error)
 
-// startRead starts to read a key from the server of a step. A server has one such request in flight,
-// with the keys of all plans that were waiting. Since it is shared, ctx must not be cancelable, and
-// the results must not be changed.
+// startRead starts to read a key from the server of a step. Each server has at most one such request in flight, and the
+// next request has the keys of all plans that have waited meanwhile. Since plans share a request, ctx must not be
+// cancelable, and the results must not be changed.
 func (i *Inspector) startRead(ctx context.Context, server store.Server, key string) pendingRead {
 	if server == nil {
 		return func() (*evidence.Sample, *evidence.Facts, error) { return nil, nil, errNoSuchNode }
 	}
 	state := i.throttle.stateOf(server)
 	report := state.reads.Start(key, func(keys []string) *store.Report {
-		// With Answered the store retries once after a timeout, so one late reply does not end the checks of many
-		// locks.
+		// Answered makes the store retry once after a timeout. It is set if several plans share the request, so that a
+		// single slow reply does not fail the checks of all their locks.
 		r := server.Look(ctx, store.Request{About: firstQuestions(nil, keys), Answered: len(keys) > 1})
 		i.throttle.record(state, r.Err, i.now())
 		i.recordResult(ctx, server, r.Err)
@@ -229,14 +232,15 @@ func (i *Inspector) reread(ctx context.Context, p judge.Plan) *judge.Lock {
 	}
 	for ctx.Err() == nil {
 		r, _ := group.Do(p.ID.Key, func(keys []string) reread {
-			s, _ := i.get(ctx, keys, masked) // a node that cannot be read still compares in the script
+			// The error is ignored: on a node that cannot be read now, the release script still compares the token.
+			s, _ := i.get(ctx, keys, masked)
 			locks := make(map[string]*judge.Lock, len(s.Locks))
 			for _, l := range s.Locks {
 				locks[l.ID.Key] = l
 			}
 			return reread{locks, ctx.Err() != nil}
 		})
-		if !r.canceled { // possibly by the context of another plan
+		if !r.canceled { // else try again: the shared read may have used another plan's context
 			return r.locks[p.ID.Key]
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"dlock/inspect/store"
 )
 
-// partialScan is a scan cursor that still has the names which a canceled request had found.
+// partialScan is the cursor of a scan that was canceled. Found returns the key names that the scan had found by then.
 type partialScan interface{ Found() []string }
 
 // lookBeyondCancel is a Look whose scan ends with ctx, but whose reads go on for up to Config.ReadAfterCancel.
@@ -31,7 +31,8 @@ func (in *inspection) isScanCanceled() bool {
 	return in.scanContext != nil && in.scanContext.Err() != nil
 }
 
-// request sends q to a server. If only its scan is canceled, a second request reads the keys that were found.
+// request sends q to a server. If in.scanContext ends during the scan, a second request, under ctx, reads the keys that
+// the scan has found so far.
 func (in *inspection) request(ctx context.Context, server store.Server, q store.Request) store.Report {
 	if in.scanContext == nil || q.Find == nil {
 		return server.Look(ctx, q)

@@ -10,14 +10,14 @@ import (
 	"dlock/inspect/judge"
 )
 
-// A search beyond the globs finds locks under other names. The prefix of each such lock's group is then followed,
-// that is, treated like a glob. Its possible locks are listed too, and a server that cannot report all writes is
-// asked to report those under the prefix.
+// With Config.Discover or Config.All, a scan also finds locks outside Config.Match. The prefix of each such lock's
+// group, such as job: for job:42, is then "followed": it is treated as if Match had job:*. Possible locks under the
+// prefix are listed too, and a server that cannot report all writes is asked to report the writes under the prefix.
 
 // maxFollowed bounds the followed prefixes, since the server compares each written key with all of them.
 const maxFollowed = 64
 
-// searches reports whether the scan goes beyond the fixed prefixes of the globs.
+// searches reports whether a Redis scan looks for locks among all key names, and not only under prefixes such as lock:.
 func (in *inspection) searches() bool {
 	return in.layout.Store == dialect.Redis && (in.inspector.config.Discover || slices.Contains(in.match, "*"))
 }
@@ -31,7 +31,8 @@ func (in *inspection) listsIfPossible(key string) bool {
 	return isChosen || dialect.MatchesAny(in.match, key) || in.layout.Libraries.IsFollowed(key)
 }
 
-// withOrigin sets [judge.Lock.OnlyFound]. published is the key's lock in the last snapshot, which must not change.
+// withOrigin returns l with [judge.Lock.OnlyFound] set to whether the key was found outside the user's globs. published
+// is the key's lock in the last snapshot. It must not be modified, so l is copied if it is the same pointer.
 func (in *inspection) withOrigin(scan judge.Progress, l, published *judge.Lock) *judge.Lock {
 	isSampled := in.purpose != forGet && in.layout.AddedToAll != nil && in.layout.AddedToAll(l.ID.Key)
 	onlyFound := isSampled || scan.OnlyFound(l.ID.Key)
@@ -57,7 +58,8 @@ func (in *inspection) inScope(key string) bool {
 	return dialect.MatchesAny(in.match, key) || in.inspector.config.Discover && in.layout.Store == dialect.Redis
 }
 
-// follow adds the group of a key or pattern, unless a glob covers it.
+// follow adds the prefix of a key's group to in.followed, unless a glob in in.match other than * matches the key. key
+// may also be a group's pattern.
 func (in *inspection) follow(key string) {
 	if slices.ContainsFunc(in.match, func(glob string) bool { return glob != "*" && dialect.GlobMatches(glob, key) }) {
 		return

@@ -31,8 +31,8 @@ func (in *inspection) databases() (all []evidence.Database) {
 	return all
 }
 
-// withDatabase adds one node's view of a database to a sorted list. Voters hold copies of
-// the same locks, so counts are not added up.
+// withDatabase adds one node's view of a database to a sorted list. Redlock nodes have copies of the same locks, so the
+// list keeps the largest of their counts, and not the sum.
 func withDatabase(all []evidence.Database, db evidence.Database) []evidence.Database {
 	at, ok := slices.BinarySearchFunc(all, db.Number, func(d evidence.Database, n int) int {
 		return cmp.Compare(d.Number, n)

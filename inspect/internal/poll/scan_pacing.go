@@ -56,9 +56,9 @@ func (w *watch) addScan(m *member, j *job) {
 	}
 }
 
-// hasUngroupedKey reports whether a key is held and belongs to no group, so that the scan can add little about it.
-// For a missing key the scan finds similar names. For a key in a group it finds the group's other locks, which can
-// show a leak.
+// hasUngroupedKey reports whether a key is held and belongs to no group. Scanning the other keys then tells little
+// about it. In the other cases the scan is useful: for a missing key it finds similar names, and for a key in a group
+// it finds the group's other locks, which can show a leak.
 func hasUngroupedKey(s *judge.Snapshot, key string) bool {
 	if key == "" {
 		return false
@@ -71,8 +71,8 @@ func hasUngroupedKey(s *judge.Snapshot, key string) bool {
 	return pattern == key && slices.ContainsFunc(s.Locks, isHeld)
 }
 
-// orWithoutTTL extends a selection of keys, which may be nil, by the keys without a TTL. Only a read of its value
-// shows that such a key has a new holder.
+// orWithoutTTL extends a selection of keys, which may be nil, by the keys without a TTL. A poll usually detects a new
+// holder by a changed expiry, so for these keys it must read the value.
 func orWithoutTTL(selects func(*knownKey) bool) func(*knownKey) bool {
 	return func(k *knownKey) bool {
 		lacksTTL := slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Never })

@@ -31,7 +31,8 @@ func (in *inspection) addScanStatus(p *judge.Progress) {
 			lockNamesPercent = min(lockNamesPercent, s.LockNamesPercent)
 		}
 		p.Untracked = cmp.Or(p.Untracked, s.Untracked)
-		// Tracking reports only later writes, so no key is missed only if the last scan began after tracking did.
+		// CLIENT TRACKING reports only the keys that are written after it was turned on. Older keys must come from a
+		// scan, so all keys are known only if the last complete scan began after tracking did.
 		gapless := s.Untracked == "" && !s.Tracked.IsZero() && !s.Tracked.After(s.Began)
 		if s.Untracked != "" && s.Every > recent {
 			p.Misses = max(p.Misses, s.Every)
@@ -67,7 +68,8 @@ func (in *inspection) progress() judge.Progress {
 			p.Unread = max(p.Unread, m.scanned.Unread)
 			p.Denied = max(p.Denied, m.scanned.Denied)
 			p.MorePossible = max(p.MorePossible, m.scanned.MorePossible)
-			// Each node leaves out other keys, and a key that one has found is read on all.
+			// Capped counts the keys that this node's scan has skipped. Each node skips different keys, and a key that
+			// any node has found is read on all nodes. So subtract the known keys that came from other nodes.
 			foundByOthers := max(0, len(in.known)-m.scanned.Names)
 			p.Capped = max(p.Capped, m.scanned.Capped-foundByOthers)
 			p.Outside = max(p.Outside, m.scanned.Outside)

@@ -16,7 +16,7 @@ import (
 // after its scan which slots have departed, and their destinations are scanned again.
 
 const (
-	// maxRescans is how often a Look or Stream follows slots that keep moving.
+	// maxRescans is how often a Look or Stream scans the destinations of moved slots again, if slots keep moving.
 	maxRescans = 2
 	// slotCheckEvery is how often a Watch checks the slots of a server that no slot is moving to.
 	slotCheckEvery = 10 * time.Second
@@ -31,8 +31,9 @@ type shard interface {
 // migration is a slot whose keys may have been missed.
 type migration struct {
 	to    string    // the address of the server that has to be scanned
-	since time.Time // only a scan that begins later counts
-	// asOf is when the last scan began that saw the whole slot, zero if there was none.
+	since time.Time // the destination's scan must begin after this time to find all keys
+	// asOf is the start of the last scan that saw all keys of the slot, before they began to move. It is zero if there
+	// was no such scan.
 	asOf time.Time
 }
 
@@ -149,7 +150,7 @@ func (in *inspection) rescan(ctx context.Context, scan func([]*member) error) er
 	in.inspector.deployment.LookUp(ctx, reachable)
 	known := maps.Clone(in.migrations)
 	in.compareSlots(in.inspector.deployment.Layout())
-	maps.Copy(in.migrations, known) // the servers' own replies are more recent
+	maps.Copy(in.migrations, known) // what the slot checks have found takes precedence over the slot map
 	for range maxRescans {
 		again := slices.DeleteFunc(slices.Clone(in.members), func(m *member) bool {
 			return !m.answers() || m.scanned.Cut || !in.needsRescan(m)

@@ -20,7 +20,8 @@ type scheduler interface {
 	next(now time.Time) []job
 	// idle may launch more jobs between two polls.
 	idle(context.Context)
-	// defers reports whether confirm leaves further keys for later, once it has the given number for a member.
+	// defers reports whether [inspection.confirm], which has already picked the given number of keys to read from m,
+	// must leave further keys for a later job.
 	defers(m *member, keys int) bool
 
 	// sampled is called when a voter's sample of a key has replaced the previous one.
@@ -68,8 +69,8 @@ func (fullScheduler) reported(*member, *store.Report)                  {}
 func (fullScheduler) changed(*knownKey)                                {}
 func (fullScheduler) classified(*knownKey, *judge.Lock, judge.Ruling)  {}
 
-// named is the scheduler of a Get. It also reads parts and the locks of companions, but classifies only the
-// requested keys.
+// named is the scheduler of a Get. It reads all keys in the table, which also has the parts of the requested locks, and
+// the lock of a requested companion. It classifies only the requested keys.
 type named struct {
 	fullScheduler
 	keys []string

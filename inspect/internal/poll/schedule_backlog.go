@@ -14,7 +14,7 @@ import (
 // a job of its own, so that one timeout loses only one chunk. Until a key's chunk is read, the node's
 // sample from before the outage does not count.
 type backlog struct {
-	owed []*knownKey // picked by the rotation while the node was busy
+	owed []*knownKey // keys whose turn in the rotation came while the node was busy
 	// behind is set after an outage, or when owed has grown too long. All keys must then be reread, and owed has
 	// those that remain.
 	behind bool
@@ -34,8 +34,8 @@ func (t *watchScheduler) idle(ctx context.Context) {
 	}
 }
 
-// needsAllKeys reports whether all keys must be reread from a node: it was down, is a new server, or has
-// missed too many.
+// needsAllKeys reports whether all keys must be reread from a node: it was down, is a new server, or was busy for so
+// long that its backlog overflowed.
 func (m *member) needsAllKeys() bool {
 	missedTooMany := m.backlog.behind && len(m.backlog.owed) == 0
 	return m.failures > 0 || m.launched.IsZero() || missedTooMany
@@ -52,8 +52,9 @@ func (m *member) nextChunk() []*knownKey {
 	return chunk
 }
 
-// reported updates a node's backlog after a reply: the first one since an outage, or that for the last
-// chunk. The caller holds t.mu.
+// reported schedules reads of the keys that a reply names as written, and updates the node's backlog. The first reply
+// after an outage sets m.back, so that older samples stop counting. The reply for the last chunk of the backlog clears
+// m.back. The caller holds t.mu.
 func (t *watchScheduler) reported(m *member, r *store.Report) {
 	t.scheduleWritten(m, r.Written)
 	t.markFoundByWrite(r.Written)

@@ -11,8 +11,8 @@ import (
 const lingerMost = 500
 
 // retire drops the keys of ended locks, with two exceptions. A key on the screen stays, since its row says that the
-// lock is free. And where a scan takes many polls, the newest ended keys stay as long as the table is small: the same
-// keys are often acquired again, and the scan would find them late.
+// lock is free. And where a scan takes many polls, the newest ended keys stay as long as the table is small. Clients
+// often acquire the same key again, and a poll that still reads the key sees the new lock long before the scan would.
 func (t *watchScheduler) retire(over []string) {
 	t.lingering = slices.DeleteFunc(t.lingering, func(k *knownKey) bool {
 		k.schedule.retired = !k.dropped && k.track == nil
@@ -51,13 +51,14 @@ func (t *watchScheduler) retire(over []string) {
 	})
 }
 
-// scansSlowly reports whether a Watch needs several refreshes to find a new key.
+// scansSlowly reports whether a Watch needs several polls to find a new key.
 func (t *watchScheduler) scansSlowly() bool {
 	interval := t.inspector.currentInterval()
 	return slices.ContainsFunc(t.members, func(m *member) bool { return m.scanned.Every > interval })
 }
 
-// lingers reports whether the key of an ended lock is still absent, which is no change.
+// lingers reports whether k is the key of an ended lock, and is absent in both the previous sample (before) and the new
+// sample (one). Such a key needs no new classification.
 func (k *knownKey) lingers(before, one evidence.Sample) bool {
 	wasAbsent := before.Asked != nil && before.Presence == evidence.Absent
 	return k.track == nil && wasAbsent && one.Presence == evidence.Absent

@@ -8,7 +8,8 @@ import (
 	"dlock/inspect/judge"
 )
 
-// droppedFor is how long snapshots report that locks were dropped. It is also the least time between two such events.
+// droppedFor is how long snapshots report that locks were dropped. It is also the least time between two events that
+// report dropped locks.
 const droppedFor = time.Minute
 
 const (
@@ -16,9 +17,9 @@ const (
 	shortTombstone = 2 * time.Second
 )
 
-// overdueLocks keeps the table bounded when locks are acquired faster than the budget lets a Watch
-// read them. A lock past its expiry is read first; one that gets no turn within a refresh is
-// dropped. If it was renewed after all, the scan finds it again.
+// overdueLocks keeps the table bounded when locks are acquired faster than the budget lets a Watch read them. A lock
+// past its expiry is read before the others. If it is still unread one interval after its expiry, it is dropped from
+// the table. If it was in fact renewed, the scan finds it again.
 type overdueLocks struct {
 	keys              []*knownKey // in the order in which they became overdue
 	now               time.Time   // of the current snapshot
@@ -32,7 +33,8 @@ func overdue(l *judge.Lock, now time.Time) bool {
 }
 
 // droppable reports whether an overdue lock may be dropped without a read. Locks that the first scan found, or that
-// were seen renewed, are kept: their number does not grow with the churn, and they would lose their age.
+// were seen renewed, are kept. They are not the stream of new, short locks that fills the table, and dlock would forget
+// how long they have been held.
 func (t *watchScheduler) droppable(k *knownKey, now time.Time) bool {
 	if k.dropped || k.lock == nil {
 		return false
@@ -50,7 +52,7 @@ func (t *watchScheduler) queueIfOverdue(k *knownKey) {
 	}
 }
 
-// dropOverdue drops the locks that this refresh should have read and has not.
+// dropOverdue drops the locks whose expiry passed at least one interval ago, and that have not been read since.
 func (t *watchScheduler) dropOverdue(p *draft) {
 	o := &t.overdue
 	count := 0
@@ -66,7 +68,7 @@ func (t *watchScheduler) dropOverdue(p *draft) {
 			t.history.Unread(k.lock, p.At)
 			t.gone = append(t.gone, k.lock)
 			t.drop(k.key)
-			t.deadlines.remove(k) // or it would stay in memory until Config.StuckAfter
+			t.deadlines.remove(k) // or the heap would keep k in memory for up to Config.StuckAfter
 			count++
 		}
 	}

@@ -13,8 +13,9 @@ const (
 	minKeysPerPoll = 100
 )
 
-// keysPerPoll returns how many keys of the rotation a server can be queried for in one poll. They get half of
-// the budget, less the cost of the visible locks, and at most a quarter of the interval.
+// keysPerPoll returns how many keys of the rotation a server can be queried for in one poll. In server time, these
+// reads may cost half of the budget minus the cost of reading the visible locks. In elapsed time, they may take a
+// quarter of the interval.
 func (m *member) keysPerPoll(interval time.Duration, budget float64) int {
 	p := m.pace
 	if p.rotated == 0 || p.wall == 0 {

@@ -8,9 +8,9 @@ import (
 	"dlock/inspect/store"
 )
 
-// Some keys seem to be an application's records and not locks. They raise no alarm, and there may be thousands.
-// Without a screen such a key rests, that is, polls leave it out. It is read only when a server reports a write, when
-// a scan no longer finds it, before it expires, and once in restFor.
+// Some keys with long TTLs seem to be an application's data ("records") and not locks. They raise no alarm, and there
+// may be thousands. In a Watch without a screen such a key "rests", that is, polls leave it out. It is read only when a
+// server reports a write to it, when a scan no longer finds it, shortly before it expires, and once every restFor.
 
 // restFor bounds how late a new value or TTL is seen on a server that does not report writes.
 const restFor = 15 * time.Minute
@@ -41,7 +41,9 @@ func (t *watchScheduler) hasRestingKeys() bool {
 	return len(t.longLived.large) > 0 && !t.hasScreen && !t.refreshing
 }
 
-// restTurn numbers the periods of restFor. They begin at another time for each key, so that the reads are spread evenly.
+// restTurn divides time into periods of length restFor, and returns the number of the period that contains at. A
+// resting key is read once per period. The periods are shifted by a hash of the key, so that the reads are spread
+// evenly.
 func restTurn(key string, at time.Time) int64 {
 	return (at.Unix() + int64(store.Scatter(key))) / int64(restFor.Seconds())
 }
@@ -54,8 +56,8 @@ func (t *watchScheduler) withoutResting(keys []*knownKey, now time.Time, interva
 	return slices.DeleteFunc(slices.Clone(keys), func(k *knownKey) bool { return t.rests(k, now, interval) })
 }
 
-// wakeRecords schedules the keys that a member's report shows to be written, or that its scan has passed without
-// finding them.
+// wakeRecords schedules a read of the resting keys that may have changed: those that a member reports as written, and
+// those that the member had but its latest complete scan has not found.
 func (t *watchScheduler) wakeRecords(m *member, r *store.Report) {
 	if len(t.longLived.large) == 0 {
 		return
@@ -76,7 +78,7 @@ func (t *watchScheduler) wakeRecords(m *member, r *store.Report) {
 	}
 }
 
-// wake has a resting record read soon. k may be nil.
+// wake schedules a read of k in one of the next polls, if k seems to be a record. k may be nil.
 func (t *watchScheduler) wake(k *knownKey) {
 	if k != nil && k.lock != nil && k.lock.SeemsRecord() {
 		k.schedule.mayHaveChanged = true
@@ -84,7 +86,7 @@ func (t *watchScheduler) wake(k *knownKey) {
 	}
 }
 
-// voterSet has a bit for each of the first eight voters. Any further ones are never in it.
+// voterSet has a bit for each of the first eight voters. Adding a voter with a higher index has no effect.
 type voterSet uint8
 
 func (s *voterSet) add(voter int) {

@@ -13,16 +13,17 @@ import (
 // rotation is the round-robin order in which a Watch reads its locks when there are too many for one poll.
 type rotation struct {
 	on     bool        // there are too many locks for one poll at present
-	pass   []*knownKey // the keys of the current pass, oldest sample first
+	pass   []*knownKey // the keys of the current round through all locks, oldest sample first
 	next   int
 	began  time.Time   // when the pass began
 	oldest time.Time   // the time of the oldest sample
-	front  []*knownKey // read before those of the pass
-	// written are read in the next poll, whatever the budget: see [watchScheduler.scheduleWritten].
+	front  []*knownKey // urgent keys, which are read before the next keys of pass
+	// written has the keys that a server has reported as written. The next poll reads them, whatever the budget: see
+	// [watchScheduler.scheduleWritten].
 	written []*knownKey
 }
 
-// prioritise schedules a key for one of the next refreshes.
+// prioritise schedules a key for one of the next polls, ahead of its turn in the rotation.
 func (r *rotation) prioritise(k *knownKey) {
 	if r.on && !k.schedule.prioritised {
 		k.schedule.prioritised = true
@@ -30,9 +31,9 @@ func (r *rotation) prioritise(k *knownKey) {
 	}
 }
 
-// scheduleWritten schedules the keys that a member has reported as written, unless the same poll has read them.
-// Otherwise short locks would be found faster than the rotation sees them end, and pile up. The budget for
-// notifications includes these reads.
+// scheduleWritten schedules the keys that a member has reported as written, unless the same poll has read them. Such a
+// write is often the release. If these keys waited for their turn, new short locks would enter the table faster than
+// ended locks leave it. These reads are charged to the budget for write notifications, and not to the rotation's.
 func (t *watchScheduler) scheduleWritten(m *member, names []string) {
 	for _, name := range names {
 		if k := t.known[name]; k != nil && t.rotation.on {
@@ -152,7 +153,7 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 		if _, part := t.related.partOf[k.key]; part {
 			continue // it is read with its lock
 		}
-		if t.rests(k, now, interval) { // since the pass began
+		if t.rests(k, now, interval) { // the key has begun to rest since r.pass was built
 			continue
 		}
 		r.oldest = t.oldestSampleAt(k)
@@ -167,8 +168,9 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 	return keys
 }
 
-// byAge lists the keys that do not rest, oldest sample first. The keys of one round trip keep the order in which they
-// were found. That is their order in memory, and among many keys CPU cache misses dominate the cost of a poll.
+// byAge lists the keys that do not rest, oldest sample first. Keys that were sampled in the same round trip are sorted
+// in the order in which they were found, which is also their order in memory. That avoids CPU cache misses, the main
+// cost of a poll among many keys.
 func (t *watchScheduler) byAge(now time.Time, interval time.Duration) []*knownKey {
 	type aged struct {
 		key *knownKey
@@ -188,8 +190,8 @@ func (t *watchScheduler) byAge(now time.Time, interval time.Duration) []*knownKe
 	return keys
 }
 
-// oldestSampleAt returns the time of a key's oldest sample on a reachable node. A denied read does not count: it
-// is retried rarely on purpose.
+// oldestSampleAt returns the time of a key's oldest sample on a reachable node. It ignores denied reads: they are
+// retried only rarely, so their keys would always seem to be the oldest.
 func (t *watchScheduler) oldestSampleAt(k *knownKey) time.Time {
 	var oldest time.Time
 	_, voters := t.voters(k.key)

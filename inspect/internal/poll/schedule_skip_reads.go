@@ -18,12 +18,14 @@ import (
 //   - Without such reports and without a screen, a settled lock that is old is skipped between its reads.
 
 const (
-	// pollsPerRead is the number of polls in which a skipped lock is read once. After a longer pause its events
-	// would count as late.
+	// pollsPerRead says that a skipped lock is still read in every third poll. With a longer pause between two reads,
+	// the lock's events would be reported as noticed late.
 	pollsPerRead = 3
-	// skipAfterPolls is the age from which a lock is skipped, so that the pause is under a tenth of its hold.
+	// skipAfterPolls is for how many polls a lock must have been held before it may be skipped. The pause between its
+	// reads is then at most a tenth of the time that it has been held.
 	skipAfterPolls = 10 * pollsPerRead
-	// An expiry is uncertain by the length of its round trip. After a slowReply it is measured again.
+	// An expiry that is computed from a TTL is uncertain by the duration of the round trip. If that took longer than
+	// slowReply, the key does not count as settled, so its TTL is read again.
 	slowReply = 250 * time.Millisecond
 )
 
@@ -36,8 +38,9 @@ func (t *watchScheduler) inBackground(k *knownKey) bool {
 	return !t.inForeground(k) && !t.related.hides(k.key) && len(t.related.parts[k.key]) == 0
 }
 
-// inForeground reports whether a key is read in full in this poll. With a screen, the visible keys are. Without one,
-// the first locks of the list are, but only while they need more than their TTL, as when they have waiters.
+// inForeground reports whether this poll reads a key's idle time and companions as well as its TTL. With a screen, that
+// is true of the visible keys. Without a screen, it is true of those locks at the top of the list for which the TTL
+// tells too little, such as locks with waiters.
 func (t *watchScheduler) inForeground(k *knownKey) bool {
 	if k.schedule.seen != t.polls {
 		return false
@@ -51,7 +54,8 @@ func (t *watchScheduler) inForeground(k *knownKey) bool {
 	return isDisputed || l.Companion != nil || hasWaiters || l.Hot()
 }
 
-// isSettled reports whether only a write can change a key of the background within the next polls.
+// isSettled reports whether a key in the background will stay as it is for the next few polls unless a client writes
+// it. That is false, for example, if the key is about to expire.
 func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Duration) bool {
 	if len(k.samples) == 0 || t.companionsDue(k) {
 		return false
@@ -79,7 +83,8 @@ func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Dur
 }
 
 // pollPeriod is the time between two polls, which exceeds the interval on a slow link. It decides how early a lock is
-// read before its TTL ends, since only such a read tells an expiry from a release.
+// read before its TTL ends, since only a read shortly before that moment shows whether the lock expired or was released
+// earlier.
 func (t *watchScheduler) pollPeriod(interval time.Duration) time.Duration {
 	period := interval
 	for _, m := range t.members {
@@ -114,7 +119,8 @@ func (t *watchScheduler) skips(k *knownKey, now time.Time, interval time.Duratio
 	if l.HeldSince.IsZero() || now.Sub(l.HeldSince) < skipAfterPolls*interval {
 		return false
 	}
-	// Renewals are timed only while each poll reads the lock, and none may be missed afterwards.
+	// Do not skip a lock that is renewed often, since two renewals between reads would look like one. A renewed lock
+	// whose period is still unknown is not skipped either: measuring the period takes a read in each poll.
 	if l.Renewals > 0 && l.RenewalPeriod < 2*pause {
 		return false
 	}

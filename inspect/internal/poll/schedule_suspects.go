@@ -6,11 +6,12 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// Clients that retry a lock show only in a series of its idle times, and the rotation reads too seldom for that. So a
-// suspect, a lock that may block clients, is read in each poll while its key is being accessed or it is stuck.
+// Each attempt to acquire a held lock resets the key's idle time. Recognising such waiters takes the idle times of
+// several polls in a row, and the rotation reads a key too seldom for that. So a suspect, a lock that may be blocking
+// clients, is read in each poll for as long as its key is being accessed or the lock is stuck.
 
-// maxSuspects bounds the suspects whose only evidence is a recent access, which every new lock has. Those with likely
-// waiters or an alarm may exceed it, up to maxProvenSuspects.
+// A lock whose only sign of waiters is a recent access, which every new lock has, is added only while there are fewer
+// than maxSuspects suspects. For a lock that is stuck or likely has waiters, the limit is maxProvenSuspects.
 const (
 	maxSuspects       = 400
 	maxProvenSuspects = 800

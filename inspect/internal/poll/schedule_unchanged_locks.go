@@ -16,18 +16,18 @@ const (
 	shownMost = 5 * time.Minute
 	// companionsAge is how often the companions of a lock that is not visible are read.
 	companionsAge = 10 * time.Second
-	// companionPollsAmongFew shortens that for a few locks. As a multiple of pollsPerRead it adds no
-	// read of a skipped lock.
+	// companionPollsAmongFew is the most polls between two reads of a lock's companions while there are only a few
+	// locks. It is a multiple of pollsPerRead, so that these reads fall into polls that read a skipped lock anyway.
 	companionPollsAmongFew = 3 * pollsPerRead
 )
 
-// repeated is a reply that shows no change. It is applied to the lock's history after the changed locks are
-// classified, so that those are compared with the previous samples.
+// repeated is a reply that shows no change. It is applied to the lock's history after the changed locks are classified,
+// so that the changed locks are compared with the other locks' samples from the previous poll.
 type repeated struct {
 	key             *knownKey
 	classifications uint32 // keySchedule.classifications when the reply came
 	from            *member
-	at              int // among the voters
+	at              int // the member's index among the key's voters
 	ttl             time.Duration
 	asked           *evidence.Trip
 }
@@ -97,12 +97,13 @@ func (t *watchScheduler) markVisible(interval time.Duration) {
 	t.hasScreen = t.inspector.hasScreen.Load()
 	t.refreshing = slices.ContainsFunc(t.members, func(m *member) bool { return m.fresh })
 	t.companionPolls = uint32(companionPolls(len(t.known), interval))
-	// Without a screen, a new list of very many locks in each poll would only update sample times.
+	// Among very many locks with none on screen, rebuild the first locks of the list only in some polls. Rebuilding an
+	// unchanged lock only updates its sample times, but makes the snapshot copy the whole list.
 	t.rebuildVisible = !t.rotation.on || len(t.inspector.nowVisible()) > 0 || t.polls%t.companionPolls == 0
 }
 
-// companionPolls is the number of polls in which a Watch of so many keys reads the companions and the idle
-// time of a lock in the background once.
+// companionPolls returns n such that a Watch of so many keys reads the companions and the idle time of a lock in the
+// background in every nth poll.
 func companionPolls(keys int, interval time.Duration) int {
 	polls := int(max(1, companionsAge/interval))
 	if keys <= visibleUsual {

@@ -23,22 +23,22 @@ type watchScheduler struct {
 	// These describe the present poll. hasScreen says that SetVisible was ever called, and refreshing that a user has
 	// requested the poll.
 	hasScreen, refreshing bool
-	// companionPolls is the number of polls in which the companions of a lock in the background are read once.
+	// The companions of a lock in the background are read once every companionPolls polls.
 	companionPolls uint32
 	picks          uint32 // counts the calls of nextInRotation
 
-	dirty          []*knownKey // changed since the last snapshot
-	repeated       []repeated  // unchanged replies since then
-	aged           []*knownKey // whose locks are unchanged but due to be rebuilt; see [watchScheduler.rebuildAged]
+	dirty          []*knownKey // keys that have changed since the last snapshot
+	repeated       []repeated  // replies since the last snapshot that show no change
+	aged           []*knownKey // unchanged keys whose locks are due to be rebuilt; see [watchScheduler.rebuildAged]
 	agedSince      time.Time
 	deadlines      deadlines
 	began          time.Time     // when all keys were last classified
-	seen           conditions    // the conditions at that time
+	seen           conditions    // the conditions when all keys were last classified
 	rebuildVisible bool          // this poll classifies the visible locks even if they are unchanged
 	behind         bool          // all keys are to be classified, in a snapshot that follows at once
 	all            bool          // all keys are classified for the current snapshot
 	gone           []*judge.Lock // locks of the last snapshot that the current one replaces or omits
-	lingering      []*knownKey   // see retire; the newest last
+	lingering      []*knownKey   // keys of ended locks that are still read, newest last; see retire
 	suspects       map[*knownKey]struct{}
 	sharedFindings sharedFindings
 	overdue        overdueLocks
@@ -46,12 +46,12 @@ type watchScheduler struct {
 }
 
 type keySchedule struct {
-	due             time.Duration // when time alone changes its lock, relative to watchScheduler.began
+	due             time.Duration // when the key's lock changes without a reply, after watchScheduler.began
 	at              int32         // its 1-based index in watchScheduler.deadlines, or 0
-	classifications uint32        // the number of classifications
+	classifications uint32        // how often the key has been classified
 	seen            uint32        // the last poll in which it was visible
 	picked          uint32        // the value of watchScheduler.picks when it was last picked
-	ask             bool          // it must be read again when it is due
+	ask             bool          // at the time in due, it needs a new read as well as a classification
 	prioritised     bool          // it is in rotation.front
 	retired         bool          // it is in watchScheduler.lingering
 	late            bool          // it was found after the first scan
@@ -127,7 +127,8 @@ func (t *watchScheduler) unclassified(yield func(*knownKey) bool) {
 }
 
 // due returns the keys that have changed or reached their deadline, or all keys when a node fails or returns.
-// Classifying very many is slow, so the visible ones then get a snapshot first, and the others a second one at once.
+// Classifying very many keys is slow, so in that case due returns the visible keys first, and sets p.again to get a
+// second snapshot with all keys.
 func (t *watchScheduler) due(p *draft) []*knownKey {
 	t.overdue.now = p.At
 	seen := t.conditions(p.Interval)
@@ -154,7 +155,9 @@ func (t *watchScheduler) due(p *draft) []*knownKey {
 		return t.fullScheduler.due(p)
 	}
 
-	t.dropOverdue(p) // must come first, while a dirty key still means that it has a new sample
+	// This must come first: dropOverdue takes k.dirty to mean that k has a new sample, and the code below also sets it
+	// for other reasons.
+	t.dropOverdue(p)
 	for len(t.deadlines) > 0 && t.deadlines[0].schedule.due <= p.At.Sub(t.began) {
 		k := heap.Pop(&t.deadlines).(*knownKey)
 		t.mark(k)
@@ -230,7 +233,7 @@ type nodeConditions struct {
 	clock   bool
 	err     string
 	master  string
-	since   evidence.Moment // shows a node that failed and returned between two snapshots
+	since   evidence.Moment // differs if the node failed and returned between two snapshots
 }
 
 func (t *watchScheduler) conditions(interval time.Duration) conditions {
@@ -262,7 +265,8 @@ func merge(before, gone, fresh []*judge.Lock) []*judge.Lock {
 	judge.Sort(gone)
 	for len(gone) > 0 || len(fresh) > 0 {
 		if len(fresh) == 0 || len(gone) > 0 && judge.Compare(gone[0], fresh[0]) <= 0 {
-			// A search by pointer is fast, since it loads no lock. Most fresh locks take the place of a gone one.
+			// A search by pointer is fast, since it loads no lock. Most locks in fresh replace a lock in gone, and so
+			// need no search of their own.
 			at := slices.Index(before, gone[0])
 			out = append(out, before[:at]...)
 			before = before[at+1:]

@@ -11,7 +11,7 @@ import (
 // draft is a snapshot under construction.
 type draft struct {
 	judge.Snapshot
-	over  []string // keys to drop; they still count in this snapshot
+	over  []string // keys of ended locks, to be dropped from the table after this snapshot
 	again bool     // the scheduler has deferred work to another snapshot, which must follow at once
 }
 
@@ -82,7 +82,8 @@ func (in *inspection) classifyDue(p *draft) {
 	in.history.Begin(p.At, p.Interval)
 	for _, k := range work {
 		before := k.lock
-		// A part of a lock is dropped with that lock. It may have had a row, so the scheduler still needs a ruling.
+		// k may have been dropped earlier in this loop, as a part of a lock that was dropped. If the last snapshot
+		// listed k, the scheduler must still get the empty ruling, to remove that row.
 		var r judge.Ruling
 		if !k.dropped {
 			r = in.classify(p, k)
@@ -95,7 +96,8 @@ func (in *inspection) classifyDue(p *draft) {
 		in.scheduler.classified(k, before, r)
 	}
 	for _, key := range in.history.End() {
-		in.mark(in.known[key]) // so that its lock includes the new events and its alarm
+		// End has added events or an alarm to this key's history. The key must be classified again to show them.
+		in.mark(in.known[key])
 	}
 }
 

@@ -13,7 +13,8 @@ import (
 // read all locks for each snapshot.
 type nodeLocks struct{ table lockcache.Table[lockSpan] }
 
-// lockSpan is what the findings about nodes need to know of a lock that has all its votes.
+// lockSpan is the TTL and the start of a hold. Unless a lock is missing on some node, the findings about nodes depend
+// on nothing else of it.
 type lockSpan struct {
 	ttl   time.Duration   // LongestWork, or alwaysPicked
 	since evidence.Moment // 0 if the lock is gone or its age is unknown
@@ -33,9 +34,9 @@ func spanOf(l *judge.Lock) lockSpan {
 	return lockSpan{l.LongestWork(), evidence.MomentOf(l.HeldSince)}
 }
 
-// pick returns a subset of locks for which [judge.DeploymentFacts.Findings] is the same: those
-// that lack a vote, the one with the longest TTL, and for each server the one with the longest
-// TTL among those taken before the server started.
+// pick returns a small subset of locks for which [judge.DeploymentFacts.Findings] gives the same result as for all. It
+// has the locks that are missing on some node, the lock with the longest TTL, and for each server the lock with the
+// longest TTL among those acquired before that server started.
 func (n *nodeLocks) pick(locks []*judge.Lock, servers []judge.ServerFacts) (picked []*judge.Lock) {
 	n.table.Update(locks, nil, spanOf)
 	var longest time.Duration
@@ -62,7 +63,8 @@ func (n *nodeLocks) pick(locks []*judge.Lock, servers []judge.ServerFacts) (pick
 				longest = span.ttl
 			}
 		}
-		// best is never a lock that is always picked, so no lock that lacks a vote is counted twice.
+		// best may be in picked already, which is harmless. Only the locks that are missing on some node get counted,
+		// and best is never such a lock, since their ttl is alwaysPicked.
 		if best >= 0 {
 			picked = append(picked, locks[best])
 		}

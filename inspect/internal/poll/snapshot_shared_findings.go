@@ -7,7 +7,7 @@ import (
 )
 
 // sharedFindings deduplicates equal flags and findings, to save memory. Very many locks of about the same age all
-// setState stuck, with the same few texts.
+// become stuck, with the same few texts.
 type sharedFindings struct {
 	flags    []judge.Flag
 	findings map[judge.Finding][]judge.Finding // by their first finding
@@ -32,7 +32,8 @@ func (r *sharedFindings) share(l *judge.Lock) {
 	if r.findings == nil {
 		r.findings = make(map[judge.Finding][]judge.Finding)
 	}
-	const most = 1000 // texts that name a key are never shared
+	// Limit the map, since a finding whose text names its key is unique to one lock, and would add an entry for each.
+	const most = 1000
 	if len(r.findings) == most {
 		clear(r.findings)
 	}

@@ -21,9 +21,9 @@ const (
 	maxDeferred = 100_000
 )
 
-// Stream is [Inspector.Look] for any number of locks. It emits them in batches of a few thousand as they
-// are found, with the time of their classification, and keeps only a hash of each key, so that no lock is
-// emitted twice.
+// Stream is [Inspector.Look] for any number of locks. It emits them in batches of a few thousand as they are found,
+// each batch with the time of its classification. Of an emitted lock it keeps only a hash of the key, which prevents
+// emitting the lock twice.
 //
 // After the first few thousand locks it reads only TTLs and values, and no idle times, fencing tokens or
 // waiters. Locks with several keys and orphaned companions come last. The Snapshot has no locks; the rest
@@ -51,12 +51,12 @@ type stream struct {
 	feeds map[*member]store.Feed // of the reachable nodes
 	order []*knownKey            // the keys of this round, in the order found
 	plain bool                   // this round has only TTLs and values, and is not sorted
-	later map[string]string      // deferred keys; a companion maps to its lock's key
+	later map[string]string      // keys to read at the end; the value is a companion's lock key, or ""
 	cut   bool                   // a key was left out because of maxDeferred
 	// partial has, by address, why a node's locks were incomplete in an earlier batch.
 	partial    map[string]string
 	snap       judge.Snapshot
-	allRelated relatedKeys // the companions of all rounds, if the Stream replaces a Look
+	allRelated relatedKeys // the companions of all rounds; filled only with Config.LookMost
 }
 
 func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, error) {
@@ -122,7 +122,7 @@ func (f *stream) scan(ctx context.Context, members []*member) error {
 			f.feeds[m] = m.server.(store.Streamer).Feed(ctx, find, f.once)
 		}
 	}
-	// Without any feed, one round is still needed for the nodes' status.
+	// Even if no node could be scanned, run one round, so that the snapshot has the status of the nodes.
 	for more := len(f.feeds) == 0; more || f.receiveRound(ctx); more = false {
 		if err := f.emitRound(); err != nil {
 			return err
@@ -174,8 +174,9 @@ func (f *stream) changed(k *knownKey) {
 	}
 }
 
-// reported removes the companions from a report. It defers parts, and companions that may be orphaned, to
-// the end of the Stream.
+// reported removes the companions from a report, because their locks may be in another batch. It remembers two kinds of
+// keys to be read at the end of the Stream: locks that have parts, and queues of waiters, whose lock may turn out not
+// to exist.
 func (f *stream) reported(_ *member, r *store.Report) {
 	f.plain = f.plain && (r.Plain || r.Progress == nil)
 	for _, one := range r.Companions {
@@ -194,9 +195,10 @@ func (f *stream) reported(_ *member, r *store.Report) {
 
 func (f *stream) due(*draft) []*knownKey { return f.order }
 
-// finish drops no key: emitRound clears the table at once, and the keys stay in the key counts.
+// finish drops no key from the table, since that would subtract the key from keyCounts, which must add up over all
+// rounds. emitRound clears the table afterwards without changing the counts.
 func (f *stream) finish(p *draft) {
-	// A caller that sets LookMost sorts a longer list itself.
+	// With more locks than Config.LookMost, the caller sorts them itself.
 	if most := f.inspector.config.LookMost; !f.plain && (most == 0 || f.once.Len() <= most) {
 		judge.Sort(p.Locks)
 	}
@@ -223,7 +225,8 @@ func (f *stream) emitRound() error {
 	}
 	f.snap = snap
 	f.snap.Locks = nil
-	// The finding about a bare quorum would count the locks of this round only.
+	// Remove the finding that some locks would lose their quorum if one more node failed. Its count would cover only
+	// the locks of this round.
 	f.snap.Findings = slices.DeleteFunc(snap.Findings, func(f judge.NodeFinding) bool {
 		return f.ID == evidence.FindingBareQuorum
 	})
@@ -263,8 +266,8 @@ func (f *stream) emitDeferred(ctx context.Context) error {
 		f.snap.Complete = f.snap.Complete && snap.Complete
 		var locks []*judge.Lock
 		for _, l := range snap.Locks {
-			// As in a Look, a companion counts as orphaned only once it has been idle for longer than a handover
-			// takes.
+			// As in a Look, a companion counts as orphaned only once it has been idle for a while, since its lock is
+			// also briefly absent between two holders.
 			left := l.Companion != nil && l.Idle.Known && l.Idle.Value >= judge.OrphanAfter
 			if l.State != judge.Expired || left {
 				locks = append(locks, l)

@@ -47,15 +47,18 @@ type knownKey struct {
 	rank     uint32 // the number of keys that were known when it was found
 	dirty    bool   // the scheduler has queued it for classification
 	dropped  bool   // removed from the table
-	// over says that its lock has ended and no node has had the key since. A scheduler may keep reading it,
-	// but it is not classified: without its track, unreachable nodes would make it unknown.
+	// over says that the key's lock has ended and no node has had the key since. A scheduler may keep reading the key,
+	// but it is not classified: its history (track) is gone, so an unreachable node would make the ended lock reappear
+	// as Unknown.
 	over         bool
 	foundByWrite bool // see [judge.Ballot]
-	// scannedBy has the voters whose running scan has found it. The scans change it too, under the table's mutex.
+	// scannedBy has the voters whose running scan has found the key. As an exception, the scans' goroutines change this
+	// field too, under the table's mutex.
 	scannedBy voterSet
 }
 
-// share deduplicates a sample's reading with an equal one from another node, to save memory.
+// share returns the new sample, one. If another sample of the key has an equal Reading, the result points to that
+// Reading, to save memory.
 func (k *knownKey) share(one, before evidence.Sample) evidence.Sample {
 	if one.Reading == nil || one.Reading == before.Reading {
 		return one
@@ -217,8 +220,8 @@ func (t *table) questions(out []store.Question, m *member, keys []*knownKey, j *
 	return out
 }
 
-// scheduleOnOthers schedules keys that a node found before it failed, so that the other nodes are queried. In a
-// cluster no other node has them.
+// scheduleOnOthers schedules keys that a node found before it failed, so that the other nodes are queried for them. It
+// does nothing in a cluster, where no other node has these keys.
 func (t *table) scheduleOnOthers(keys []string) {
 	if t.layout.Sharded() || !slices.ContainsFunc(t.members, (*member).answers) {
 		return

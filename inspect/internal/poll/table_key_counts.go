@@ -7,20 +7,22 @@ import (
 
 // keyCounts keeps running counts of the classified keys, so that a snapshot need not visit them all.
 type keyCounts struct {
-	// By member: the number of locks, and of those that it denies access to.
+	// Both are indexed by member. locks counts the keys that the member has, and denied those that dlock may not read
+	// there.
 	locks, denied []int
 	// elsewhere counts the keys that a cluster node has redirected to another.
 	elsewhere int
 
 	patterns []pattern
 	numbers  map[pattern]counted
-	last     counted // the pattern of the previous key, which saves most map lookups
+	last     counted // the pattern of the key added last; the next key usually has the same
 }
 
 // counted is a key's 1-based index in keyCounts.patterns, or 0 while it is not counted.
 type counted uint32
 
-// pattern is a key's presence on each voter. Most keys have the same one, so a key stores only its pattern's index.
+// pattern says for each voter of a key whether the voter has the key. Most keys have the same pattern, so each distinct
+// pattern is stored once, and a key stores only its index.
 type pattern struct {
 	base int    // the first voter's index in the members
 	as   string // one keyPresence for each voter

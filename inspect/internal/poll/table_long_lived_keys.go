@@ -13,7 +13,8 @@ import (
 type longLivedKeys struct {
 	groupOf map[*knownKey]string
 	sizes   map[string]int
-	// large is [judge.Rules.LongLived]. A Get shares it, so it is replaced and never modified.
+	// large is the set of groups with at least [judge.MinLongLived] such keys, and becomes [judge.Rules.LongLived]. A
+	// concurrent Get reads the map too, so it is replaced and never modified.
 	large map[string]bool
 }
 
@@ -42,7 +43,8 @@ func (c *longLivedKeys) remove(k *knownKey) {
 	}
 }
 
-// updateLarge returns the groups that have setState large, or no longer are.
+// updateLarge recomputes c.large, the set of groups with many long-lived keys. It returns the groups that have entered
+// or left the set.
 func (c *longLivedKeys) updateLarge() (changed map[string]bool) {
 	large := make(map[string]bool)
 	for group, size := range c.sizes {

@@ -101,13 +101,13 @@ func (t *table) addPart(lock, key string) {
 	slices.SortFunc(f.parts[lock], byNumber)
 	for _, one := range []string{lock, key} {
 		k := t.enter(one)
-		k.over = false // a lock with several keys may be held without its first
+		k.over = false // a lock with parts may be held even if its main key is absent
 		t.mark(k)
 	}
 }
 
-// keysForGet returns the keys that a Get reads, since it does not scan: the given ones, the parts of locks with
-// several keys, and the lock of each key that is named like a companion.
+// keysForGet returns the keys that a Get must read. A Get has no scan that would find related keys, so it adds them by
+// name: the parts of each given lock, and the lock of each given key that is named like a companion.
 func (t *table) keysForGet(live *inspection, keys []string) []string {
 	asked := slices.Clone(keys)
 	if t.layout.Libraries == nil {
@@ -185,12 +185,13 @@ func (f *relatedKeys) companionsOf(lock string) []evidence.Companion {
 	return out
 }
 
-// partsAhead is how many keys after a lock's last known part are read at once, since some may be missing in
-// between.
+// partsAhead is how many part numbers beyond a lock's last known part findParts tries in one request. Trying only the
+// next number would stop at the first part that happens to be free.
 const partsAhead = 8
 
-// findParts searches for more parts of the given locks than their library has by default. Clients can configure that
-// number, and a Get has no scan that would find the others. A release that leaves most parts in place frees nothing.
+// findParts searches for further parts of the given locks. A library spreads such a lock over a default number of keys,
+// but clients can configure more, and a Get has no scan that would find the extra keys. A release needs them all: it
+// would not free the lock if it left most parts in place.
 func (in *inspection) findParts(ctx context.Context, locks []string) {
 	for ctx.Err() == nil {
 		ahead := make(map[string][]string)
@@ -216,7 +217,8 @@ func (in *inspection) findParts(ctx context.Context, locks []string) {
 	}
 }
 
-// keepParts adds the parts up to the last that a node has, and reports whether any is new.
+// keepParts registers parts as keys of lock, up to the last part that exists on some node. It reports whether the lock
+// has gained a part.
 func (t *table) keepParts(lock string, parts []string) bool {
 	for len(parts) > 0 && !t.known[parts[len(parts)-1]].present() {
 		parts = parts[:len(parts)-1]

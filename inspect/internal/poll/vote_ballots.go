@@ -5,8 +5,8 @@ import (
 	"dlock/inspect/judge"
 )
 
-// ballots returns each voter's sample of a key. For a lock with several keys (parts), it is the sum of
-// their samples. The result is valid until the next call.
+// ballots returns each voter's sample of a key. For a lock with several keys (parts), a voter's samples of all parts
+// are combined into one by [judge.SumParts]. The result is valid until the next call.
 func (t *table) ballots(k *knownKey) judge.Ballots {
 	base, voters := t.voters(k.key)
 	for len(t.scratch) < len(voters) {
@@ -36,7 +36,7 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 	return out
 }
 
-// sumParts gives the ballot of voter n the sum of the samples of a lock's keys.
+// sumParts combines voter n's samples of all keys of a lock into one sample, and stores it in that voter's ballot b.
 func (t *table) sumParts(b *judge.Ballot, n int, keys []string) {
 	samples := make([]evidence.Sample, len(keys))
 	for i, key := range keys {
@@ -59,8 +59,8 @@ func (t *table) sumParts(b *judge.Ballot, n int, keys []string) {
 	b.Sample, b.Parts = judge.SumParts(keys, samples)
 }
 
-// masterOf returns the name of the member that m replicates, or "". A replica of a server outside the
-// deployment votes in place of that server.
+// masterOf returns the name of the member that m replicates, or "". The result is also "" if m replicates a server that
+// is not a member; m then votes in place of that server.
 func (r *memberList) masterOf(m *member) string {
 	if r.layout.Topology != evidence.Redlock || m.status.State != judge.NodeReplica {
 		return ""
@@ -77,14 +77,14 @@ func (r *memberList) masterOf(m *member) string {
 }
 
 // outdated reports whether a sample predates the node's return from its last outage, and so says nothing about the
-// present. A permission error stays valid.
+// present. A denied read is never outdated, since permissions are assumed to be unchanged.
 func (m *member) outdated(one evidence.Sample) bool {
 	return one.Presence != evidence.Forbidden && one.Sent().Before(m.back)
 }
 
 // awaitsFirstReplies reports whether a new lock cannot be classified yet, because some node has not read it. The lock
-// always waits for a reachable node. It waits for a node that is connecting or late only if it has no quorum without
-// that node. The node's next job includes the key.
+// always waits for a reachable node. For a node that is connecting or late, the lock waits only if the other nodes do
+// not give it a quorum. The node's next job includes the key.
 func (in *inspection) awaitsFirstReplies(k *knownKey, ballots judge.Ballots) bool {
 	if k.track != nil {
 		return false

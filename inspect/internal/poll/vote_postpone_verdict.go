@@ -12,14 +12,12 @@ import (
 // are known to have existed together only if all nodes give them again, in reads that began after the first reads had
 // ended.
 //
-// A Look rereads until that is so. A Watch has no time for that, and may lack the votes of a late node. Instead it
-// keeps the lock's last verdict, until the token with the most votes is found on the same nodes again.
-//
-// A Look rereads until that is so. A Watch has no time for that, and may lack the votes of a late node. It keeps the
-// lock's last verdict instead, until its leading token is found on the same nodes again.
+// A Look rereads the key until the nodes have repeated their votes. A Watch has no time for that, and may lack the vote
+// of a late node. Instead it keeps the lock's last verdict, until the token with the most votes is found on the same
+// nodes again.
 
 // mostChanges is how often the votes may change before a Watch stops postponing its verdict. Package judge then
-// concludes that the lock changes hands all the time, unless some token has stayed.
+// concludes that the lock changes hands all the time, unless the same token was present in all those reads.
 const mostChanges = 4
 
 // doubt records a key's disagreeing votes, which may have been read during different holds.
@@ -99,10 +97,11 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 	return false
 }
 
-// awaits reports whether the verdict has to wait for a voter's next sample. After a postponement it waits for only
-// one more request to each voter, even if that request leaves out the key, as it may among very many locks.
+// awaits reports whether the verdict has to wait for a voter's next sample. Once a snapshot has postponed the verdict,
+// the wait ends with the voter's next request. That holds even if the request did not read this key, as can happen
+// among very many locks.
 func (d doubt) awaits(m *member, b *judge.Ballot) bool {
-	isDenied := b.Sample.Presence == evidence.Forbidden // such a key is rarely tried again
+	isDenied := b.Sample.Presence == evidence.Forbidden // a denied read is rarely retried, so do not wait for it
 	isReadAgain := b.Sampled && !b.Sample.Sent().Before(d.readBy)
 	switch {
 	case isDenied, isReadAgain:
@@ -110,7 +109,7 @@ func (d doubt) awaits(m *member, b *judge.Ballot) bool {
 	case d.postponedAt.IsZero():
 		return true
 	}
-	// A request with the same time as the postponement may be the one that led to it.
+	// Require a strictly later request: a request launched at postponedAt may be the read that caused the postponement.
 	hasHadRequest := !m.busy && m.launched.After(d.postponedAt)
 	return !hasHadRequest
 }
@@ -119,7 +118,9 @@ func (d doubt) awaits(m *member, b *judge.Ballot) bool {
 func (in *inspection) keepVerdict(p *draft, k *knownKey) judge.Ruling {
 	in.mark(k)
 	if k.lock == nil {
-		// After the first scan such a key has only just been written, which is usual on a healthy system.
+		// The key has no earlier verdict, so this snapshot leaves it out. Up to the end of the first scan it counts as
+		// pending, which makes the snapshot incomplete. Later it does not: the key has only just been written, and a
+		// busy, healthy system would otherwise never get a complete snapshot.
 		if p.Scan.Passes <= 1 {
 			p.Scan.Pending++
 			in.leaders.CountPending(k.key)

@@ -13,9 +13,9 @@ import (
 // Nodes are not read at the same instant, so a lock that changes hands between two reads would look split. Up to
 // confirmKeys keys on which the nodes newly disagree are therefore reread before the disagreement is reported.
 //
-// A Watch rereads them confirmRounds times, since it gets another chance in its next poll. Other calls go on for up
-// to confirmMost rounds while the disagreement keeps changing. On a slow link one reread is enough for an unchanged
-// disagreement, since the round trip takes longer than recheckPause.
+// A Watch rereads them confirmRounds times, since it gets another chance in its next poll. Other calls go on for up to
+// confirmMost rounds while the disagreement keeps changing. A disagreement that is unchanged after recheckPause needs
+// no further round, so on a slow link one reread can be enough.
 const (
 	confirmRounds = 2
 	confirmMost   = 20
@@ -67,8 +67,8 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 	}
 }
 
-// hasTimeToConfirm reports whether another round may begin. On a slow link the rounds for a few keys would keep all
-// locks of a Watch from being refreshed, so it leaves them to its next poll.
+// hasTimeToConfirm reports whether another round may begin. On a slow link the rounds for a few keys would delay a
+// Watch's snapshot of all locks, so after one second a Watch leaves further rounds to its next poll.
 func (in *inspection) hasTimeToConfirm(began time.Time) bool {
 	return in.purpose != forWatch || in.inspector.now().Sub(began) < time.Second
 }
@@ -156,12 +156,13 @@ func (in *inspection) rereadStale(ctx context.Context) {
 }
 
 const (
-	// recheckPause is longer than the holds of a lock that changes hands all the time. The reads of confirm follow
-	// each other within a round trip, and so often fall into the same hold.
+	// recheckPause is the pause before a disputed key is read once more. It is longer than a holder keeps a lock that
+	// changes hands all the time, so such a lock has a new token afterwards. The rereads of confirm are only one round
+	// trip apart, and often see the same holder.
 	recheckPause = 100 * time.Millisecond
 	// recheckRounds bounds the rereads of a lock for which no token has a quorum at any read.
 	recheckRounds = 3
-	// streamRechecks bounds the pauses of a Stream, which may have thousands of pages.
+	// streamRechecks bounds how often one Stream waits for recheckPause, since it may have thousands of batches.
 	streamRechecks = 30
 )
 

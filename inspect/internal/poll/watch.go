@@ -100,8 +100,8 @@ func (w *watch) show(ctx context.Context) {
 	}
 }
 
-// Suspend closes the connections on which servers report new keys to a Watch. The Watch opens
-// them again by itself. A server also stops reporting within two seconds if the process is stopped.
+// Suspend closes the connections on which servers report new keys to a Watch. The Watch opens them again by itself. If
+// dlock's process is stopped without a call of Suspend, a server stops sending these reports within two seconds.
 func (i *Inspector) Suspend() {
 	for _, s := range i.deployment.Layout().Servers {
 		if server, ok := s.(interface{ Suspend() }); ok {

@@ -13,8 +13,9 @@ import (
 
 type pollKey struct{}
 
-// AsPoll returns a context for a Get that is repeated while a Watch runs. Such a Get queries every node, but reads
-// a value only when a poll would. Each read resets the key's idle time, so frequent ones look like a waiter.
+// AsPoll returns a context for a Get that is repeated while a Watch runs. Such a Get queries every node, but reads a
+// value only when a poll would. Each read resets the key's idle time, so frequent reads would look like a client that
+// keeps trying to acquire the lock.
 func AsPoll(ctx context.Context) context.Context { return context.WithValue(ctx, pollKey{}, true) }
 
 func isPoll(ctx context.Context) bool { return ctx.Value(pollKey{}) != nil }
@@ -110,7 +111,9 @@ func (t *table) applyAllQueued() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, m := range t.members {
-		if !m.busy && m.failures == 0 { // a node that is down keeps its old samples, to compare on its return
+		// A node that is down keeps its samples from before the outage. They show on its return which locks it has
+		// lost.
+		if !m.busy && m.failures == 0 {
 			t.applyQueued(m)
 		}
 	}

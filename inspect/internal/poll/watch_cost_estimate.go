@@ -3,12 +3,13 @@ package poll
 // screenRows is about how many locks a screen shows.
 const screenRows = 30
 
-// Reads is how often a Watch reads something of an average lock, in reads per poll.
+// Reads says how often a Watch reads the TTL, the idle time and the companions of an average lock: 1 is in each poll,
+// and 0.1 in every tenth.
 type Reads struct{ TTL, IdleTime, Companions float64 }
 
 // QuietReads estimates the reads of an old lock that no client touches, on a server with the given number of locks.
-// tracked says that the server reports writes. It follows the rules of schedule_skip_reads.go. c must have its
-// defaults.
+// tracked says that the server reports writes. It follows the rules of schedule_skip_reads.go. c must be a result of
+// [WithDefaults].
 func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 	inTurn := 1 / float64(companionPolls(locks, c.Interval))
 	background := Reads{TTL: 1, IdleTime: inTurn, Companions: inTurn}
@@ -33,7 +34,7 @@ func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 }
 
 // RestingCommands estimates the commands per poll for a key that seems to be a record, in a Watch without a screen. It
-// follows the rules of schedule_records.go. c must have its defaults.
+// follows the rules of schedule_records.go. c must be a result of [WithDefaults].
 func RestingCommands(c Config) float64 {
 	const perRead = 3 // the TTL, the idle time and the value
 	return perRead * min(1, c.Interval.Seconds()/restFor.Seconds())

@@ -37,7 +37,7 @@ func (w *watch) earlierNames() []string {
 // nameSorter is the Sort of a [store.Find].
 type nameSorter = func(names []string) (about []store.Question, others []string)
 
-// withNames adds names to those that a search finds.
+// withNames returns a nameSorter that calls sort as if the scan had also found the keys in presumed.
 func withNames(sort nameSorter, presumed []string) nameSorter {
 	if len(presumed) == 0 {
 		return sort
@@ -68,8 +68,9 @@ func (w *watch) showFirstKeys(ctx context.Context) {
 	w.show(ctx)
 }
 
-// continuePreviews completes the first poll of the members whose scan has stopped early for a first screen, see
-// [store.Limit.MayPreview]. It neither pauses nor rereads the shown locks, since that would delay the whole list.
+// continuePreviews resumes the scans that have stopped early so that the first locks could be shown quickly, see
+// [store.Limit.MayPreview]. It does so at once, and without rereading the locks already shown, since a pause or a
+// reread would delay the full list.
 func (w *watch) continuePreviews(ctx context.Context) {
 	hasLaunched := false
 	for _, m := range w.members {
@@ -88,7 +89,8 @@ func (w *watch) continuePreviews(ctx context.Context) {
 	w.show(ctx)
 }
 
-// leaderKeys are the stated leaders that each poll must read, since a snapshot without them says that they are missing.
+// leaderKeys returns the keys that the user has stated must always have a holder (a leader), in Config.Statements. Even
+// the snapshot before the first scan must include them, or it would report the leaders as missing.
 func (w *watch) leaderKeys() (keys []string) {
 	for _, s := range w.inspector.config.Statements {
 		key, isWhole := s.Key()

@@ -8,7 +8,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// Reads that notifications trigger are noticeGap apart, and have at most noticeKeys keys.
+// A Watch rereads the keys that keyspace notifications name at most once per noticeGap, and at most noticeKeys keys at
+// a time.
 const (
 	noticeGap  = MinInterval
 	noticeKeys = 200

@@ -7,19 +7,22 @@ import (
 	"dlock/inspect/judge"
 )
 
-// After this machine has slept, its dead connections take seconds to fail. Meanwhile the sleep would count as the age of
-// holds that may have ended long ago. A lock therefore keeps its verdict until its nodes are read again, or are down.
+// After this machine has slept, its dead connections take seconds to fail. Until then, a lock that was read before the
+// sleep would seem to have been held all through it, although it may have been released long ago. A lock therefore
+// keeps its verdict until its nodes are read again, or are down.
 //
-// A sleep is detected by the clocks, and not by the age of a sample. On a slow link all samples are old, so no
-// verdict would ever change.
+// A sleep is detected by comparing the machine's clocks (see [store.Slept]), and not by the age of a sample. On a slow
+// link all samples are old, so a test of their age would freeze every verdict for good.
 
-// shortestSleep is above the usual corrections of a clock, which look like a sleep.
+// shortestSleep is the least jump of the wall clock that counts as a sleep. Smaller jumps may be ordinary clock
+// corrections.
 const shortestSleep = 5 * time.Second
 
 // readBeforeSleep reports whether the machine has slept since a vote for a listed lock was read, and when that read
 // was.
 func (in *inspection) readBeforeSleep(k *knownKey, ballots judge.Ballots, now time.Time) (read time.Time, hasSlept bool) {
-	// A key that keeps its verdict is read first. Too many of those would delay the reads of real changes.
+	// Among very many locks, a sleep is ignored. Each key that keeps its verdict moves to the front of the rotation,
+	// and with all keys there, the keys that have really changed would be read late.
 	isReadInEachPoll := in.purpose == forWatch && len(in.known) <= maxKeysEachPoll
 	if !isReadInEachPoll || k.lock == nil {
 		return time.Time{}, false

@@ -62,7 +62,7 @@ func (in *inspection) onScreen(yield func(*knownKey)) {
 	for key := range in.related.orphans {
 		known(key)
 	}
-	// The last keys are read closest to the snapshot.
+	// Yield the visible keys last, so that they are read last and their samples are the freshest in the snapshot.
 	for _, key := range visible {
 		lock(key)
 	}
