@@ -25,20 +25,22 @@ const (
 	inMostRows
 )
 
-// How long a sparse column and a name keep their room after the rows that needed it have left the screen.
+// columnLasts is how long a sparse column still counts as [inMostRows] after it was last filled that well. nameLasts is
+// how long LOCK and HOLDER stay wide after their longest name has left the screen.
 const columnLasts, nameLasts = 15 * time.Second, 2 * time.Minute
 
-// content records what the optional columns have had to show. A flag stays set once it was seen, because a column that
-// came and went with its content would move all others.
+// content records which kinds of data the visible rows have had so far, which decides the columns to show. A flag is
+// never cleared: otherwise a column would appear and vanish with its data, and shift all other columns.
 type content struct {
 	use                      [numColumns]usage
 	waitTimes, tracedWaiters bool
-	// namedHolders says that many holders have names. holderMatters says that a holder was traced, or that a problem or
-	// a suspect has a named one.
+	// namedHolders says that at least a third of the locks had a holder with a name, rather than only a random token.
+	// holderMatters says that a trace has identified a holder, or that a problem or a suspect had a named holder.
 	namedHolders, holderMatters bool
 	// address is the width of the longest name of a traced client.
 	address int
-	// soleHolder is the width of the longest name among the measured rows that have one holder.
+	// soleHolder is the width of the longest holder name in [View.measured], counting only locks with exactly one
+	// holder.
 	soleHolder int
 	// queuesFirst is [Extras.QueuesFirst].
 	queuesFirst bool
@@ -109,7 +111,9 @@ func (v *View) updateContent() {
 
 func (v *View) updateUsage(column draw.ColumnID, rows []row) {
 	n := 0
-	free := 0 // free locks do not count, or the column would depend on how many are between two holds
+	// Free locks are left out of the share of filled rows. Otherwise the column would appear and vanish depending on
+	// how many locks happen to be free at a refresh.
+	free := 0
 	for _, r := range rows {
 		if r.fills(column) {
 			n++
@@ -123,7 +127,9 @@ func (v *View) updateUsage(column draw.ColumnID, rows []row) {
 	use := &v.seen.use[column]
 	isFilled := 2*n >= len(rows)-free
 	hasLostRoom := *use == inFewRows && !v.filledAt[column].IsZero()
-	if hasLostRoom { // a higher threshold keeps a half-filled column from coming and going
+	// A column that has dropped back to inFewRows needs values in 3/4 of the rows, not half, to count as filled again.
+	// Otherwise a half-filled column would keep appearing and vanishing.
+	if hasLostRoom {
 		isFilled = 4*n >= 3*(len(rows)-free)
 	}
 	switch {
@@ -136,8 +142,8 @@ func (v *View) updateUsage(column draw.ColumnID, rows []row) {
 	}
 }
 
-// remeasureNames makes room for a name that is longer than the measured ones. It gives that room up when no row has
-// needed it for [nameLasts].
+// remeasureNames updates v.measured, the rows whose keys and holder names decide the widths of LOCK and HOLDER. A
+// longer name in rows takes effect at once. The columns shrink only when no row has needed their width for [nameLasts].
 func (v *View) remeasureNames(rows []row) {
 	if len(rows) == 0 {
 		return
@@ -165,8 +171,8 @@ func (r row) holderName() text.Safe {
 		return ""
 	}
 	name := holderName(r.lock)
-	// A free lock's cell also covers the empty TTL, so its "last: " needs no room of its own. Otherwise columns would
-	// come and go with each release.
+	// In the row of a free lock, HOLDER extends over the empty TTL column, which makes room for the leading "last: ".
+	// Measuring that word too would widen HOLDER at each release, and push other columns out.
 	if hasEnded(r.lock) && strings.HasPrefix(string(name), lockdesc.LastLabel) {
 		return name[len(lockdesc.LastLabel):]
 	}

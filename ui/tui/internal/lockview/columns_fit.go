@@ -10,8 +10,8 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// Widths of the column after TTL: the renewal mark with a blank, the column without a bar, and the column with a short
-// or a full bar.
+// Widths for the column to the right of TTL. ttlMark is the renewal symbol and a space. The other three are the whole
+// column: without the bar that shows the remaining TTL, with a short bar, and with a full-length bar.
 const (
 	ttlMark      = 2
 	bareTTLNote  = 4
@@ -26,13 +26,15 @@ type nameWidths struct{ lock, holder int }
 // longestHolder.
 const usualHolder, longestHolder = 20, 32
 
-// longKey is the width up to which a key is whole before any optional column gets room.
-// emptyLock is the width of LOCK in a table without rows.
+// A key of up to longKey cells is normally shown in full, even if optional columns must be hidden for that. emptyLock
+// is the width of LOCK in a table without rows.
 const longKey, emptyLock = 40, 20
 
-// The room that LOCK and HOLDER must keep when another column is offered room. Shorter names keep only what they need.
+// Minimum widths of LOCK and HOLDER. Another column is shown or widened only if the two keep the pair of widths that
+// [fitLocks] names for that step. If all keys or holder names are shorter, only their actual width is reserved.
 var (
-	namesBeforeAll     = nameWidths{8, 9} // a shortened token stays whole
+	// Nine cells of HOLDER fit the abbreviated form of a holder's token.
+	namesBeforeAll     = nameWidths{8, 9}
 	cutNames           = nameWidths{14, 12}
 	namesBeforeColumns = nameWidths{longKey, 12}
 	namesBeforeDetails = nameWidths{longKey, 16} // an IPv4 address stays whole
@@ -41,9 +43,10 @@ var (
 
 // nameNeeds has the widths that the names of some rows need.
 type nameNeeds struct {
-	// usual leaves out a few very long keys, which must neither squeeze the holders nor take a column away.
+	// usual has the widths of the longest key and the longest holder name. It ignores keys longer than [longKey] if
+	// there are few of them, so that such keys neither narrow HOLDER nor push out another column.
 	usual nameWidths
-	// longestKey gets only the room that is left over.
+	// longestKey is the width of the longest key, without exceptions. LOCK grows to it only if room is left over.
 	longestKey int
 }
 
@@ -73,7 +76,8 @@ type fitter[R any] struct {
 	wholeHolder int
 	// prefixWidth is the width of the prefix that the keys may be shown without; see [optionalPrefix].
 	prefixWidth int
-	// hasSparse says that a mostly empty column is shown. No later offer may then cut a name.
+	// hasSparse says that a mostly empty column is shown. Further columns then get room only if LOCK and HOLDER can
+	// still show their names in full.
 	hasSparse bool
 }
 
@@ -94,12 +98,13 @@ func (f *fitter[R]) fits(cells int, keep nameWidths) bool {
 	return f.Spare()-cells >= min(f.want.lock, keep.lock)+min(f.want.holder, keep.holder)
 }
 
-// displacesPrefix reports whether growing by so many cells would cost a narrow table the prefix of its keys.
+// displacesPrefix reports whether the table is narrower than [wideTable], and adding so many cells to its columns would
+// leave no room for the keys' shared prefix, such as "lock:".
 func (f *fitter[R]) displacesPrefix(cells int, keep nameWidths) bool {
 	return f.Width < wideTable && !f.fits(cells+f.prefixWidth, keep)
 }
 
-// offer shows a column if it has content and room.
+// offer unhides a column if hasContent is set and LOCK and HOLDER would still have the widths in keep.
 func (f *fitter[R]) offer(id draw.ColumnID, hasContent bool, keep nameWidths) {
 	c := f.Column(id)
 	if c != nil && c.Hide && hasContent {
@@ -107,8 +112,8 @@ func (f *fitter[R]) offer(id draw.ColumnID, hasContent bool, keep nameWidths) {
 	}
 }
 
-// offerSparse offers a column that may be empty in most rows. While it is, it gets only the room that whole names
-// leave.
+// offerSparse is [fitter.offer] for WAITERS and REFUSED. While most rows have no value in the column, it is shown only
+// if LOCK and HOLDER can still show their names in full.
 func (f *fitter[R]) offerSparse(id draw.ColumnID, use usage, keep nameWidths) {
 	if use < inMostRows {
 		keep = wholeNames
@@ -131,7 +136,7 @@ func (f *fitter[R]) widen(id draw.ColumnID, width int, keep nameWidths) bool {
 	return true
 }
 
-// nameNodes puts each vote under its node's name, if there is room.
+// nameNodes widens VOTES, if there is room, so that its title lists the nodes' names with each vote below its node.
 func (f *fitter[R]) nameNodes(votes screen.VoteColumn, keep nameWidths) {
 	c := f.Column(votesColumn)
 	if c == nil || f.displacesPrefix(votes.Width()-c.Width, keep) {
@@ -150,7 +155,8 @@ func leastHolder(address int) int {
 	return cutNames.holder
 }
 
-// shareNames gives the rest of the room to LOCK and HOLDER. The prefix of the keys gets what HOLDER does not need.
+// shareNames divides the width that the other columns leave between LOCK and HOLDER. LOCK gets room for the keys'
+// shared prefix, such as "lock:", only after HOLDER has the width it wants. address is [content.address].
 func (f *fitter[R]) shareNames(address int) {
 	f.lock.Width = 0
 	f.holder.Width = 0
@@ -162,7 +168,8 @@ func (f *fitter[R]) shareNames(address int) {
 		roomy := min(room*55/100, want.lock+spare, room-f.wholeHolder)
 		f.lock.Width = max(want.lock, roomy)
 	default:
-		holder := min(want.holder, max(usualHolder, address)) // a longer name is mostly a random ID
+		// Holder names longer than usualHolder consist mostly of a random ID, so truncating them loses little.
+		holder := min(want.holder, max(usualHolder, address))
 		width := min(want.lock, max(room*58/100, room-holder), room-min(want.holder, namesBeforeAll.holder))
 		if want.lock <= room-min(want.holder, leastHolder(address)) {
 			width = want.lock
@@ -172,8 +179,9 @@ func (f *fitter[R]) shareNames(address int) {
 	f.holder.Width = room - f.lock.Width
 }
 
-// shareWithBar calls shareNames, and shortens or drops the TTL's bar if that keeps a name whole. It gives up the bar
-// for the keys' prefix only if the prefix then fits.
+// shareWithBar calls shareNames with a full, a short and then no TTL bar, until LOCK and HOLDER reach the widths in
+// whole. It first tries to fit the keys with their shared prefix. If that fails even without a bar, it starts over for
+// the keys without the prefix.
 func (f *fitter[R]) shareWithBar(whole nameWidths, address int) {
 	note := f.Column(ttlNoteColumn)
 	if note == nil {
@@ -203,9 +211,9 @@ func (f *fitter[R]) widenLock(width int) {
 // fitLocks decides which columns are shown, and how wide they are. It uses remembered widths and content instead of the
 // present rows, so that columns hold still.
 //
-// Columns and their wider forms get room in the order in which they are offered. WAITERS is offered several times
-// because its priority depends on its content: the more it has to show, the earlier it comes. Some offers depend on
-// whether an earlier one succeeded, so they are steps and not a list of data.
+// Each call of offer or widen below takes room if enough is left, so earlier calls have priority. WAITERS is offered
+// several times: early if many rows have waiters, and late if few do. The calls cannot be a table of priorities,
+// because some depend on whether an earlier call succeeded.
 func fitLocks[R any](
 	sc *screen.Context, t *draw.Table[R], w int, needs nameNeeds, prefixWidth int,
 	seen content, by Order, votes screen.VoteColumn,
@@ -215,7 +223,8 @@ func fitLocks[R any](
 	t.Fit(nil)
 	want := needs.usual
 	whole := nameWidths{want.lock, min(want.holder, longestHolder)}
-	const step = 4 // leaves room for the holders of later rows
+	// HOLDER's width is rounded up to a multiple of step, so that slightly longer names fit later without a change.
+	const step = 4
 	want.holder = max(namesBeforeColumns.holder, (want.holder+step-1)/step*step)
 	f := fitter[R]{Table: t, want: want, wholeHolder: want.holder, prefixWidth: prefixWidth}
 	f.want.holder = min(want.holder, longestHolder)
@@ -245,7 +254,7 @@ func fitLocks[R any](
 	} else {
 		f.offer(ageColumn, true, namesBeforeAll)
 	}
-	// If the keys would be cut even without the next columns, those columns may cut them further.
+	// If LOCK and HOLDER already lack the widths in keyAndAddress, the next columns may shrink them down to cutNames.
 	keep := keyAndAddress
 	if !f.fits(0, keep) {
 		keep = cutNames
@@ -254,13 +263,14 @@ func fitLocks[R any](
 	hasRoom := w >= wholeKeys || w >= wideTable && f.Column(votesColumn) == nil
 	f.offer(waitersColumn, hasRoom || seen.use[waitersColumn] == inMostRows, keep)
 	f.offer(nodeColumn, true, keep)
-	if w < wideTable && seen.waitTimes { // a queue matters more than the bar
+	// In a narrow table, WAITERS for a lock's queue gets room before the TTL's bar does.
+	if w < wideTable && seen.waitTimes {
 		f.offerSparse(waitersColumn, seen.use[waitersColumn], keyAndAddress)
 	}
 	f.widen(ttlNoteColumn, shortTTLNote, keep)
 
-	// During a trace, the node names get room before a mostly empty WAITERS, so that traced waiters do not displace
-	// them.
+	// During a trace, the node names in the title of VOTES get room before a mostly empty WAITERS. Otherwise those
+	// names would vanish as soon as the trace finds a waiter.
 	isTraced := seen.use[refusedColumn] > unused || seen.address > 0
 	if isTraced {
 		f.nameNodes(votes, nameWidths{longKey, leastHolder(seen.address)})
@@ -276,11 +286,14 @@ func fitLocks[R any](
 	if !hidesWaiters {
 		f.offerSparse(refusedColumn, seen.use[refusedColumn], namesBeforeDetails)
 	}
-	if w >= wideTable { // a narrow table keeps that room for later names, so that its columns hold still
+	// A narrow table gets no full-length bar. It keeps the room for longer names that may appear, so that its columns
+	// need not move then.
+	if w >= wideTable {
 		f.widen(ttlNoteColumn, fullTTLNote, wholeNames)
 	}
 
-	if w >= wideTable { // a list of holders can end with a count, so it does not displace the bars
+	// Only the name of a sole holder may shorten the TTL's bar. A list of holders can be abbreviated, as in "web-1 +2".
+	if w >= wideTable {
 		whole.holder = min(whole.holder, seen.soleHolder)
 	} else { // in a narrow table, a long key matters more than the bars
 		whole.lock = needs.longestKey

@@ -51,16 +51,18 @@ func groupSize(sc *screen.Context, g *GroupRow, w int) (draw.Style, text.Safe) {
 	return st, screen.FirstWithin(w, size+g.afterSize(sc), size)
 }
 
-// afterSize returns the one fact that follows the number of locks, or "". Polling misses short holds, so a rate is a
-// lower bound.
+// afterSize returns the text that follows a group's number of locks, such as " + 2 suspect", or "". A rate of
+// acquisitions is marked as "at least", since polling misses short holds.
 func (g *GroupRow) afterSize(sc *screen.Context) text.Safe {
 	rate := perMinute(g.activity.acquisitions())
 	switch {
 	case g.suspects > 0:
 		return " + " + text.Count(g.suspects) + " " + suspectNote
-	case g.isQuiet && g.possible > 0: // possible locks may be nearly all of its keys
+	// Nearly all keys of a quiet group may be possible locks, which the number of locks leaves out.
+	case g.isQuiet && g.possible > 0:
 		return " + " + text.Count(g.possible) + " possible"
-	case g.isQuiet && g.longHeld > 0: // the screen's header counts long holds too
+	// The screen's header counts the long holds, so the row shows how many of them are in this group.
+	case g.isQuiet && g.longHeld > 0:
 		return ", " + text.Count(g.longHeld) + " " + words.StatusWord(inspect.Status{Name: inspect.StatusLongHeld})
 	case rate > 0:
 		return ", " + sc.Glyph.AtLeast + text.Count(rate) + "/min"

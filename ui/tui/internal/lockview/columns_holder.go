@@ -36,7 +36,8 @@ func hasEnded(l *inspect.Lock) bool { return l.State == inspect.Expired && !l.Go
 
 // lastHoldText is "last: web-1, 4s ago", or "ended 4s ago" if no holder was seen.
 func lastHoldText(sc *screen.Context, l *inspect.Lock, w int) text.Safe {
-	const usualTime = len(", 59s ago") // the name must not change with each digit
+	// Room is reserved for a two-digit time, so that the name is not truncated anew when 9s becomes 10s.
+	const usualTime = len(", 59s ago")
 	since := text.Steady(sc.Now.Sub(lockdesc.LastHold(l).End))
 	ago := lockdesc.GoneFor(l, sc.Now, since, sc.Glyph.AtLeast) + " ago"
 	room := w - max(usualTime, text.Width(", "+ago))
@@ -58,7 +59,8 @@ func holderCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.Sa
 	switch {
 	case saysNoQuorum(sc, l):
 		return sc.Plain, noQuorum
-	case hasLastHolder(l) && text.Width(holderName(l)) > w: // the label stays however long the name is
+	// The name is truncated, never the leading "last: ".
+	case hasLastHolder(l) && text.Width(holderName(l)) > w:
 		name := withShortUUIDs(sc.Format(), c.ID(sc.Format()))
 		return sc.Dim, lockdesc.LastLabel + sc.Voice().FitOwner(name, afterLabel)
 	case earlier != "" && (c.Last || holders.Len() == 0):
@@ -75,8 +77,8 @@ func holderCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.Sa
 	return holderStyle(sc, l, st), fitOwners(sc.Styles, l, w)
 }
 
-// holderName returns the text by which HOLDER is measured. It is "" for a bare token, and lacks the words that a narrow
-// cell can drop.
+// holderName returns the holder text that decides how wide HOLDER should be. It is "" if only a token is known. For a
+// sole holder that is known by its address, it is the bare address without the extra words of a wide cell.
 func holderName(l *inspect.Lock) text.Safe {
 	holders := lockdesc.HoldersOf(l)
 	c := holders.First()
@@ -94,7 +96,7 @@ var uuidPattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
 })
 
-// withShortUUIDs gives a UUID in a holder's name the width of any other token.
+// withShortUUIDs abbreviates each UUID within a holder's name, in the same way as f abbreviates tokens.
 func withShortUUIDs(f lockdesc.Format, name text.Safe) (short text.Safe) {
 	end := 0
 	for _, at := range uuidPattern().FindAllStringIndex(string(name), -1) {
@@ -104,7 +106,8 @@ func withShortUUIDs(f lockdesc.Format, name text.Safe) (short text.Safe) {
 	return short + name[end:]
 }
 
-// hasLastHolder reports whether a lock is free, and its first owner is the one that a poll saw last.
+// hasLastHolder reports whether a lock is free, and l.Owners[0] is the client that held it when a poll last saw it
+// held.
 func hasLastHolder(l *inspect.Lock) bool {
 	return l.State == inspect.Expired && len(l.Owners) > 0 && l.Companion == nil
 }
@@ -120,14 +123,16 @@ func tracedEarlier(sc *screen.Context, l *inspect.Lock, holders lockdesc.Holders
 		return ""
 	}
 	name := sc.Handovers.ClientOf(l.ID, c.Token)
-	if hasLastHolder(l) && !l.Habits.Enqueued { // the producer of a job is not its holder
+	// With Habits.Enqueued, the traced address is that of the client that queued the job, not of the worker that ran
+	// it.
+	if hasLastHolder(l) && !l.Habits.Enqueued {
 		return cmp.Or(screen.ClientName(lockdesc.LastHold(l).Addr), name)
 	}
 	return name
 }
 
-// holderStyle returns the colour of a lock's only holder, or of its token if the holder is unknown. It returns
-// otherwise for a lock without exactly one holder.
+// holderStyle returns the colour assigned to a lock's only holder, or to its token if the holder is unknown. Unless the
+// lock is certain and held by exactly one holder, it returns the parameter otherwise.
 func holderStyle(sc *screen.Context, l *inspect.Lock, otherwise draw.Style) draw.Style {
 	if l.State != inspect.Held || !l.IsCertain() || len(l.Holders()) != 1 {
 		return otherwise
@@ -205,8 +210,8 @@ func areDistinct(k *screen.Styles, cut, names []text.Safe) bool {
 	return true
 }
 
-// shareOut cuts texts so that together they fit into w cells, the longer ones
-// first.
+// shareOut truncates texts so that together they fit into w cells. Texts that fit into an equal share stay whole, and
+// the longer texts divide the remaining cells.
 func shareOut(k *screen.Styles, parts []text.Safe, w int) []text.Safe {
 	out := make([]text.Safe, len(parts))
 	left := len(parts)

@@ -17,15 +17,17 @@ func voteColumn(sc *screen.Context, named bool) screen.VoteColumn {
 	return screen.VoteColumn{Nodes: fn.Map(sc.Target().Nodes, name), Need: sc.Target().Quorum, Named: named}
 }
 
-// voteStyles colours a lock's votes. Sufficient votes get the colour of their named holder, and too few get that of the
-// alarm.
+// voteStyles returns the colours of a lock's votes. If the votes are sufficient, their dots have the colour assigned to
+// the holder, provided that it is known. Otherwise the colours signal what is wrong with the votes.
 func voteStyles(sc *screen.Context, l *inspect.Lock) screen.VoteStyles {
 	verdict := l.CopyVerdict()
 	if verdict != inspect.CopiesSufficient {
 		return sc.QuorumStyles(verdict)
 	}
 	styles := screen.VoteStyles{Dots: faded(sc, l), Count: faded(sc, l)}
-	differsFromAlarms := sc.SeriesLen() == draw.SeriesColours // with 16 colours, some holders are magenta too
+	// A terminal with 16 colours gives some holders magenta, which also marks trouble. Holders' colours are not used
+	// there.
+	differsFromAlarms := sc.SeriesLen() == draw.SeriesColours
 	if differsFromAlarms && lockdesc.HoldersOf(l).First().IsKnown() {
 		styles.Dots = holderStyle(sc, l, styles.Dots)
 	}
@@ -49,8 +51,8 @@ func drawVotes(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
 	}
 }
 
-// voteCount returns a text such as "has 2", which is drawn below the title's "NEED 3". need is the quorum in that
-// title. The text is "" unless a hold lacks votes.
+// voteCount returns a text such as "has 2" for a lock that 2 nodes vote for. It is drawn below "NEED 3" in the column's
+// title, where 3 is need. The text is "" if all nodes vote for the hold, or if no hold is known.
 func voteCount(l *inspect.Lock, need int) text.Safe {
 	votes := lockdesc.VotesOf(l)
 	hasNoKnownHold := votes.Agree == 0 || lacksQuorum(l) && l.HeldSince.IsZero()
@@ -88,7 +90,8 @@ func voteOf(sc *screen.Context, l *inspect.Lock, node int, held draw.Style) (dra
 	case inspect.AnswerHeld:
 		st = held
 	case inspect.AnswerOther:
-		if st == held { // three votes and two for another token would look like five
+		// In the same style, three votes for the holder and two for another token would look like five for the holder.
+		if st == held {
 			st = sc.Plain
 		}
 	case inspect.AnswerUnreachable:

@@ -90,7 +90,8 @@ func drawQueue(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) bool {
 	end := ln.Used + w
 	length := text.Count(waiters.Count)
 	waited := fn.OnlyIf(!waiters.Since.IsZero(), text.Steady(sc.Now.Sub(waiters.Since)))
-	room := w - 1 - max(len("59s"), text.Width(waited)) // the marks must not change with each digit
+	// Room is reserved for a two-digit wait, so that the number of marks does not change when 9s becomes 10s.
+	room := w - 1 - max(len("59s"), text.Width(waited))
 	if waited == "" || room < text.Width(length) {
 		waited = ""
 		room = w
@@ -110,9 +111,9 @@ func drawQueue(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) bool {
 	return true
 }
 
-// drawWaiterNames draws as many traced waiters as fit, and counts the rest. Unless whole is set, it uses their short
-// labels, as the lanes do. It reports false and draws nothing if no name fits, or if labels would cover less than half
-// of the waiters.
+// drawWaiterNames draws the names of as many traced waiters as fit, and "+N" for the rest. Unless whole is set, it
+// abbreviates the names as the lanes do. It reports false and draws nothing if no name fits, or if the abbreviated
+// names would be fewer than the waiters left unnamed.
 func drawWaiterNames(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int, whole bool) bool {
 	waiters := tracedWaiters(sc, l)
 	separator := text.Safe(" ")

@@ -27,4 +27,12 @@
 //   - A quiet group has many long-lived keys that may well be data. Its row comes last.
 //   - A spare row shows a lock of a folded or quiet group in a line that would otherwise be empty.
 //   - The narrator is the demo, which supplies its own panel and lanes.
+//   - A possible lock is a key that may be a lock or plain data. Any other lock is certain.
+//   - A leak is a set of locks in one group that their holders seem never to release.
+//   - A lock is degraded if exactly a quorum of nodes stores its token, although another node could vote too.
+//   - A sparse column, WAITERS or REFUSED, may be empty in most rows. Widths are counted in terminal cells.
+//   - The header is the status area at the top of the screen, above the table.
+//   - A brief is the text of the panel. It has a headline (head), facts, and an action, which is advice on what to do.
+//     Each of these is a label, such as "holder" or a status word, followed by a sentence.
+//   - The summary is the panel about the whole deployment. It is calm if it has no warning or alarm.
 package lockview

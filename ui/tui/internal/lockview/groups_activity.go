@@ -23,8 +23,8 @@ type activity struct {
 	// periodBegan is the start of the newest period. It keeps the monotonic reading, which [time.Time.Truncate] would
 	// drop, so that setting the wall clock back does not move the periods.
 	periodBegan time.Time
-	// scanning is when the first scan was last seen running. The locks that it finds are not new, so they are no
-	// growth.
+	// scanning is the time of the last snapshot taken during the first scan. [activity.growth] ignores the time before
+	// it, when the count of locks rose only because the scan was finding locks that already existed.
 	scanning time.Time
 	// busy has the latest intervals in which the group had a lock. Rows share the slice, so it is replaced and never
 	// changed.
@@ -74,8 +74,9 @@ func (a *activity) update(total int64, held, live int, now time.Time) {
 	a.now = now
 }
 
-// growth returns how many locks the group gains per second, if its count rose in most periods and fell in none. It is
-// therefore 0 for a busy group, whose count goes up and down, and when a scan finds many old locks at once.
+// growth returns how many locks the group gains per second, if its count of locks rose in most periods and fell in
+// none. Otherwise it is 0, as for a busy group whose count goes up and down, or after a single jump because a scan
+// found many old locks.
 func (a *activity) growth() float64 {
 	const leastSteps = 3
 	steps := min(periods-1, int(a.periodBegan.Sub(timeorder.Later(a.began, a.scanning))/period))
@@ -103,7 +104,7 @@ func (a *activity) acquisitions() float64 {
 	if span < period {
 		return 0
 	}
-	// A rate needs the time between two acquisitions: a single one may be that of a daily job.
+	// The first acquisition is not counted. Otherwise a daily job that has just run once would show a rate per minute.
 	return float64(max(0, a.replaced()-1))/span.Seconds() + a.growth()
 }
 
@@ -118,8 +119,9 @@ func (a *activity) span() time.Duration {
 	return min(a.now.Sub(a.began), (periods-1)*period+a.now.Sub(a.periodBegan))
 }
 
-// replaced counts the ended holds that a new hold has replaced. An end alone proves no recent acquisition, since the
-// hold may have begun before the periods.
+// replaced estimates how many holds in the latest periods ended and were followed by a new hold: the ended holds, minus
+// the drop from the peak number of locks to the present number. Ended holds alone would overstate the acquisitions,
+// since those holds may have begun long ago.
 func (a *activity) replaced() int64 {
 	var ended int64
 	for _, n := range a.holds {

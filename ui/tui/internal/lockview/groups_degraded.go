@@ -9,17 +9,17 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// When a node restarts without its data, all older holds are degraded, whatever their group. They have one cause and
-// one remedy, so they share a row if there are many. A lock whose hold is itself a problem or a suspect keeps its own
-// row.
+// When a node restarts without its data, every lock acquired earlier loses that node's vote, so locks of all groups can
+// become degraded at once. They have the same cause and remedy, so they share one row if there are many. A degraded
+// lock that also has another problem, or is a suspect, keeps its own row.
 
 // anyGroup is the pattern of the shared row if its locks belong to several groups.
 const anyGroup = "*"
 
 func (m *member) mayShareDegradedRow() bool { return m.isOnlyDegraded && !m.isSuspect }
 
-// degradedRow returns the shared row with no locks counted yet, or nil if few locks are degraded. The row disappears at
-// a lower count than it appears, so that it does not come and go.
+// degradedRow returns the row that the degraded locks share, with its counts still zero, or nil if few locks are
+// degraded. The row appears above [handful] locks and stays until only [fewKeys] are left, so that it does not flicker.
 func (f *folder) degradedRow(o *Arrangement) *GroupRow {
 	row := &GroupRow{problem: inspect.Known(inspect.CopiesDegraded.Status()), hasAllDegraded: true}
 	count := 0

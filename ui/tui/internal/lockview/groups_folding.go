@@ -13,8 +13,9 @@ import (
 type Folding uint8
 
 const (
-	// FoldUnreadable is the default. It folds groups whose holds are too short to read, and the surplus of many rows
-	// with the same problem. Other locks keep their rows, since a group's row has no holder, TTL or votes.
+	// FoldUnreadable is the default. It folds a group if its holds are so short that their rows would vanish before the
+	// user can read them. If the screen is full, it also folds a group's locks with the same problem, beyond the first
+	// few. Other locks keep their rows, since a group's row shows no holder, TTL or votes.
 	FoldUnreadable Folding = iota
 	FoldAll
 	FoldNone
@@ -25,9 +26,9 @@ const (
 func (f Folding) Next() Folding { return (f + 1) % numFoldings }
 
 const (
-	// leastSaved is how many rows the folding of a group's problems must save.
+	// leastSaved is the least number of rows that the table must save for a group's problems to be folded.
 	leastSaved = 3
-	// shortHold is the usual hold time below which a group is folded.
+	// A group whose locks are usually held for less than shortHold is folded.
 	shortHold = 15 * time.Second
 )
 
@@ -38,8 +39,8 @@ func (g *group) hasShortHolds(hasQuorum bool) bool {
 		return false
 	}
 	// The statistics cover only holds that have ended, so a few manual releases could make a group of long holds look
-	// short. Its locks must therefore also be replaced quickly. That test is skipped without a quorum, when no lock can
-	// be acquired.
+	// short. The group therefore counts as short only if new holds also keep replacing its locks. Without a quorum no
+	// lock can be acquired, so this extra condition is skipped.
 	if hasQuorum && !g.activity.replacesLocksWithin(2*shortHold) {
 		return false
 	}
@@ -49,7 +50,8 @@ func (g *group) hasShortHolds(hasQuorum bool) bool {
 	return stats.P50 < shortHold
 }
 
-// chooseFolded decides what is folded of each foldable group, and returns the rows for the healthy locks.
+// chooseFolded decides for each foldable group whether its healthy locks share a row, whether its problems do, and
+// whether it is a quiet group. It returns the rows of the folded and the quiet groups, sorted by pattern.
 func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupRow) {
 	hasQuorum := !words.QuorumLost(o.Snap.Target)
 	needed := 0
@@ -72,7 +74,9 @@ func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupR
 
 		g.decideQuiet(f.isRecent(g.shortAt))
 		wantsOneRow := o.folding == FoldAll || f.isRecent(g.shortAt)
-		g.folded = wantsOneRow && !g.isQuiet // a quiet group's row comes last, and must not hide a lock in use
+		// A quiet group is not marked as folded: its row, at the end of the table, would then also swallow locks in
+		// active use.
+		g.folded = wantsOneRow && !g.isQuiet
 		g.foldsProblems = wantsOneRow || f.isRecent(g.crowdedAt)
 		if g.folded || g.isQuiet {
 			rows = append(rows, g.row)
@@ -83,8 +87,8 @@ func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupR
 	return rows
 }
 
-// isRecent reports whether t is within [keepsRowFor]. Decisions outlast their reason by that long, so that rows do not
-// come and go.
+// isRecent reports whether t is at most [keepsRowFor] before the current snapshot. Callers use it to keep a decision,
+// such as folding a group, for that long after its condition was last true, so that rows do not come and go.
 func (f *folder) isRecent(t time.Time) bool { return !t.IsZero() && f.at.Sub(t) <= keepsRowFor }
 
 // isFolded reports whether a lock may be counted in a row of its group.

@@ -8,8 +8,8 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// A large leak is one problem, and has one row. The few locks of one dead worker keep their own rows, since folding
-// them would only give their lines to healthy locks.
+// A leak of more than [handful] locks is one problem, and gets one row. A smaller leak, such as the few locks of one
+// dead worker, keeps a row for each lock: the lines saved by folding it would only show healthy locks.
 
 // largeLeaks returns an empty row for each group's leak that has lately had more than a handful of locks.
 func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
@@ -58,8 +58,8 @@ func (f *folder) leakSizes(locks []*inspect.Lock) map[*group]int {
 	return sizes
 }
 
-// isInLeak reports whether a lock belongs to its group's leak. One with another problem or a known waiter needs its
-// own row.
+// isInLeak reports whether the row of its group's leak may stand for a lock. That is so for a leaked lock, and for a
+// suspect without a known waiter. A lock with any other problem needs its own row.
 func isInLeak(l *inspect.Lock, m *member) bool {
 	if m.problem {
 		name := l.HoldStatus().Name
@@ -89,14 +89,15 @@ func (g *GroupRow) isLargeLeak() bool {
 	return g.firstCase != nil && g.problem.Value.Name == inspect.StatusLeak
 }
 
-// leadsLargeLeak reports whether a lock's own row stands for a large leak. That happens if the other locks have another
-// problem too, such as a missing TTL. l may be nil.
+// leadsLargeLeak reports whether l, which may be nil, is the lock on which a large leak is reported. Such a lock has
+// its own row, in place of a [GroupRow], if the leak's other locks are listed under another problem, such as a missing
+// TTL.
 func leadsLargeLeak(sc *screen.Context, l *inspect.Lock) bool {
 	return l != nil && l.Status().Name == inspect.StatusLeak && sc.Verdict(l).LeakSize() > handful
 }
 
-// LeakAge returns the age, such as "5m", above which the panel advises releasing the locks of the selected large leak.
-// It is "" for any other row, or without that advice.
+// LeakAge returns an age such as "5m" if the selected row is a large leak, and the panel advises releasing the leak's
+// locks that are older than that age. Otherwise it returns "".
 func (v *View) LeakAge(sc *screen.Context) string {
 	first := v.SelectedLock(sc.Snap)
 	g := v.SelectedGroup()

@@ -9,10 +9,11 @@ import (
 )
 
 // Applications store data such as account lockouts under names that sound like locks, and hundreds of such keys would
-// bury the real locks. A large group of long-lived keys that only a search has found is therefore a quiet group: it
-// gets one row, which comes last.
+// bury the real locks. Many long-lived keys of one group, found outside the patterns that dlock was told to scan, are
+// therefore a quiet group: they get one row, which comes last.
 //
-// This changes only the layout. The keys keep their status and are counted, since a large leak can look the same.
+// This changes only the layout. The keys keep their status and are included in all counts, since they could also be
+// real locks that were never released.
 
 // A group is quiet once leastQuietKeys of its keys have more than quietTTL left.
 const (
@@ -36,8 +37,8 @@ func isLongLived(l *inspect.Lock) bool {
 	return isKnown && left > quietTTL && mayBeQuiet(l)
 }
 
-// decideQuiet decides whether the group is quiet. It stays so while it shrinks to a handful, so that its rows do not
-// come and go.
+// decideQuiet sets whether the group is quiet. Once quiet, it stays quiet until only [handful] long-lived keys are
+// left, so that it does not flip back and forth around [leastQuietKeys]. A group with short holds is never quiet.
 func (g *group) decideQuiet(hasShortHolds bool) {
 	isLarge := g.longLived >= leastQuietKeys || g.isQuiet && g.longLived > handful
 	g.isQuiet = isLarge && !hasShortHolds
@@ -63,7 +64,8 @@ func (v *View) InQuietGroup(l *inspect.Lock) bool {
 	return len(v.quiet) > 0 && mayBeQuiet(l) && v.quiet[v.patternOf(l)]
 }
 
-// isFoldedAsQuiet is [member.isInQuietGroup] for the rows that are shown.
+// isFoldedAsQuiet reports whether the shown table counts a key in the row of a quiet group. It applies the rule of
+// [member.isInQuietGroup] to the view's own data.
 func (v *View) isFoldedAsQuiet(l *inspect.Lock) bool {
 	return v.folds() && v.InQuietGroup(l) && !v.cases[l.ID].isSuspect()
 }

@@ -22,8 +22,8 @@ type demand struct {
 	likely           bool
 }
 
-// demandOf returns the demand for a lock. The waiters of an election or of a renewing holder count as standbys, and are
-// left out.
+// demandOf returns the demand for a lock. It is zero for a leader election and for a lock that its holder renews:
+// clients that wait for those are taken for standbys, which are meant to wait.
 func demandOf(l *inspect.Lock) demand {
 	hasStandbys := l.Renewing() || l.Kind == dialect.Election
 	if !l.IsCertain() || words.IsGone(l) || hasStandbys {
@@ -45,10 +45,12 @@ func (g *GroupRow) Filter() string {
 	if g.hasAllDegraded {
 		return "state:" + string(inspect.StatusDegraded)
 	}
-	if g.isLargeLeak() { // its suspects have no status of their own
+	// The leak's row also counts suspects, which no filter by status would match. So list the whole group.
+	if g.isLargeLeak() {
 		return glob
 	}
-	if words.HasAlarmElsewhere(g.problem.Value) { // the alarm is on another lock, so is:problem would not match
+	// These locks are stuck as part of another lock's problem, and is:problem matches only that other lock.
+	if words.HasAlarmElsewhere(g.problem.Value) {
 		return glob + " state:" + string(g.problem.Value.Name)
 	}
 	if g.problem.Known {
@@ -130,7 +132,8 @@ func groupPanel(sc *screen.Context, g *GroupRow) infoPanel {
 		activityFact(sc, &g.activity),
 		{Label: "note", Text: "most holds shorter than a refresh are not counted"},
 	}
-	if g.isQuiet { // the activity and the usual hold stay, since a large leak can look the same
+	// A quiet group still shows its activity and usual hold time, which help to tell data from a large leak.
+	if g.isQuiet {
 		why := words.Fact{Label: "note", Text: "many last for hours; none has a known waiter or renewals"}
 		b.Facts = []words.Fact{why, activityFact(sc, &g.activity), {Label: "usually", Text: usual}}
 	}
@@ -159,7 +162,7 @@ func groupPanel(sc *screen.Context, g *GroupRow) infoPanel {
 	}
 }
 
-// Problem reports whether row i is a lock with a problem, or stands for some.
+// Problem reports whether row i is a lock with a problem, or a group's row that stands for locks with a problem.
 func (v *View) Problem(i int) bool {
 	l := v.sortedAs(i)
 	return l != nil && l.Status().Problem()

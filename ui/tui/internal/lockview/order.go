@@ -21,21 +21,22 @@ type Arrangement struct {
 	folding Folding
 	// room is the number of rows that the screen has for this list.
 	room int
-	// folds says that groups may get one row, and that free locks keep their rows. listsEnded says that every ended
-	// lock gets a row.
+	// folds says that a group may share one row, and that a lock keeps its row for a while after it became free.
+	// listsEnded says that every ended lock gets a row, because the filter asks for a state.
 	folds, listsEnded bool
 	isScrolled        bool
 	selected          inspect.ID
 	queues            map[inspect.ID]lockinfo.Queue
-	// narrated are the keys that always have a row.
+	// narrated are the keys of the demo's locks, which have a row even while they are free.
 	narrated []string
-	// before is the order that the present rows must keep. It is nil if they may move.
+	// before has the IDs of the shown rows, from top to bottom, if those rows must keep their order. Otherwise it is
+	// nil.
 	before []inspect.ID
 	sorter *sorter
 }
 
-// listing is the rows of the table, with what was found out while they were chosen. A row is the index of a lock in the
-// snapshot, or -1-n for groups[n].
+// listing has the rows of the table, and by-products of choosing them that the view needs, such as the cases. Each row
+// is an int: the index of a lock in the snapshot, or -1-n for the group row groups[n].
 type listing struct {
 	rows       []int
 	ids        []inspect.ID
@@ -93,7 +94,8 @@ func (v *View) Arrangement(s inspect.Snapshot, keep bool) Arrangement {
 	return o
 }
 
-// CursorJustMoved reports that rows must not move yet, since the user may be about to press a key for the selected one.
+// CursorJustMoved reports whether the cursor moved within the last [cursorRest]. Rows must then keep their order, since
+// the user may be about to press a key that acts on the selected row.
 func (v *View) CursorJustMoved(now time.Time) bool { return now.Sub(v.MovedAt) < cursorRest }
 
 // Outdated reports whether the filter or the order has changed since the rows were arranged.
@@ -119,17 +121,20 @@ func (o Arrangement) Arrange() Arranged {
 	return r
 }
 
-// SetRows shows the result of an [Arrangement]. If the selected lock has ended, its row stays under the cursor until
-// the cursor moves. Otherwise it would take the cursor along to the end of the list.
+// SetRows shows the result of an [Arrangement]. If the selected lock has ended and would be sorted further down, its
+// row stays where it is until the user moves the cursor. Otherwise the cursor would follow the row to the end of the
+// list.
 func (v *View) SetRows(r Arranged) {
 	locks := r.Snap.Locks
 	rows := r.rows
 	ids := r.ids
 	ended := v.Cursor < len(v.Rows) && v.LockAt(v.Cursor) != nil && words.IsOver(v.LockAt(v.Cursor))
-	if len(r.groups) > len(v.groups) { // the keys of a folded group no longer need room
+	// Another group now shares a row. Measure the names again, so that its hidden keys no longer widen LOCK.
+	if len(r.groups) > len(v.groups) {
 		v.measuredAt = time.Time{}
 	}
-	if v.at.Before(v.WorkloadBegan) { // nor do the rows of the earlier workload
+	// The demo has replaced its workers. Forget the name widths and the row count of the earlier workers' locks.
+	if v.at.Before(v.WorkloadBegan) {
 		v.measuredAt = time.Time{}
 		v.mostRows = highWater{}
 	}
@@ -177,7 +182,8 @@ func (v *View) SetRows(r Arranged) {
 	from := slices.Index(ids, id)
 	endedRowLeft := from < 0 && ended
 	if endedRowLeft && r.before == nil && !v.CursorElsewhere {
-		v.MovedAt = time.Time{} // drop the selection, or it would wander from one short lock to the next
+		// Drop the selection. Otherwise it would pass to the next row each time that a briefly held lock ends.
+		v.MovedAt = time.Time{}
 	}
 	chosenRowFell := from > to && !v.NothingChosen() && !v.CursorElsewhere
 	if chosenRowFell && rows[from] >= 0 && locks[rows[from]].State == inspect.Expired {
@@ -197,7 +203,8 @@ func (v *View) SetRows(r Arranged) {
 	}
 	v.Set(ids)
 	if v.NothingChosen() || v.MovedAt.IsZero() && v.Offset > 0 {
-		// The user has not selected this row, and following it would hide the worst ones.
+		// The user did not put the cursor on this row. If the cursor followed it down, the worst problems would scroll
+		// away.
 		v.Navigate(draw.Top)
 	}
 }

@@ -73,7 +73,8 @@ const (
 	noHolder
 )
 
-// rankHolder returns what the cell HOLDER shows of the first holder, without its labels.
+// rankHolder returns the sort key of a lock in the order by holder: one of the ranks above, and the first holder's name
+// or token without additions such as "last: ".
 func rankHolder(l *inspect.Lock) (int64, text.Safe) {
 	c := lockdesc.HoldersOf(lockdesc.WithLastHolder(l)).First()
 	switch {
@@ -139,7 +140,7 @@ func rank(l *inspect.Lock, by Order) int64 {
 			return end.At.UnixNano()
 		}
 	case ByHeld:
-		// A rank must not change with the time alone.
+		// Rank by when the hold began, not by its age: the sorter keeps the rank of an unchanged lock across snapshots.
 		since, _ := lockdesc.AgeOf(l, lockinfo.ReadAt(l)).Shown()
 		since = cmp.Or(since, l.HeldSince)
 		if since.IsZero() || l.State == inspect.Expired {
@@ -156,8 +157,8 @@ func rank(l *inspect.Lock, by Order) int64 {
 // cursorRest is how long the cursor must have been still before rows move again.
 const cursorRest = 2 * time.Second
 
-// keepOrder returns the wanted rows and their IDs in the order of before, with new rows at the end. Rows then do not
-// move while the user is about to press a key.
+// keepOrder sorts the wanted rows, and their IDs in ids, into the order that they had in before. Rows that before lacks
+// go to the end. This keeps rows from moving while the user is about to press a key.
 func keepOrder(before []inspect.ID, wanted []int, ids []inspect.ID) ([]int, []inspect.ID) {
 	if slices.Equal(before, ids) {
 		return wanted, ids

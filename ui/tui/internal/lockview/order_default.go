@@ -11,9 +11,9 @@ import (
 	"dlock/ui/tui/internal/lockinfo"
 )
 
-// The default order. Problems and suspects come first, as order_problems_rank.go ranks them. The other rows hold still:
-// those of the first scan are sorted by name, and later ones are added below them. In a list with more than one page,
-// order_first_page.go may swap them.
+// The default order. Problems and suspects come first, as order_problems_rank.go ranks them. The other rows keep their
+// positions: the locks that the first scan found are sorted by name, and later locks are added below them. If the list
+// is longer than the screen, order_first_page.go may swap a held lock onto the screen in place of a free lock.
 
 // section is a part of the default order.
 type section uint8
@@ -21,7 +21,8 @@ type section uint8
 const (
 	ofProblems section = iota
 	ofSuspects
-	ofEndedProblems // former problems, while their queues drain
+	// ofEndedProblems has locks whose problem has ended, but for which clients are still waiting.
+	ofEndedProblems
 	ofSteadyRows
 	ofUnfoldedGroups
 	ofGroupsWithSpareRows
@@ -35,7 +36,8 @@ const (
 
 func (s section) goesByArrival() bool { return ofSteadyRows <= s && s <= ofSpareRows }
 
-// place is where a row stands in the default order. Rows of the same place have the order of their locks.
+// place is the sort key of a row in the default order; see [comparePlaces]. Rows with equal places are ordered by their
+// locks' status and key.
 type place struct {
 	section section
 	whyCase *rankedCase // of a problem or a suspect
@@ -66,14 +68,16 @@ func (m *member) place(c *rankedCase, unfolded *GroupRow, folds bool) place {
 		return place{section: ofEndedLocks}
 	case !m.certain:
 		return place{section: ofPossibleLocks}
-	case unfolded != nil && folds: // such locks come and go, and would move all rows below them
+	// The locks of a large group come and go. They get a later section, so that they do not shift the steady rows.
+	case unfolded != nil && folds:
 		return place{section: ofUnfoldedGroups}
 	}
 	return place{section: ofSteadyRows}
 }
 
-// standsOutOf reports whether a case is listed above the other locks of its unfolded group. Either may be nil. Many
-// quiet suspects of one group are not: they are probably intended, and would push other suspects off the screen.
+// standsOutOf reports whether case c is listed above the other locks of its group. unfolded is the group's
+// [group.unfoldedRow]; both c and unfolded may be nil. If the group has more than [handful] quiet suspects, those are
+// not listed above: their long holds are probably intended, and would push other suspects off the screen.
 func (c *rankedCase) standsOutOf(unfolded *GroupRow) bool {
 	if c == nil {
 		return false
@@ -101,12 +105,12 @@ type placed struct {
 	place
 }
 
-// namedRows are the rows of a section that are sorted by name, which are most of a long list. The held locks arrive in
-// that order already, so only the free ones need sorting.
+// namedRows are the rows of a section that are sorted by name, as most rows of a long list are. The sorter supplies the
+// held locks in that order already, so only the free locks need sorting.
 type namedRows struct{ held, free []int }
 
-// recordArrivals records when each lock got its row. A possible lock has its own section further down, so it arrives
-// only once it is certain.
+// recordArrivals records in f.arrivals when each lock got its row. A key that may be data is listed in a separate
+// section, so its time is recorded only once it is known to be a lock.
 func (f *folder) recordArrivals(locks []*inspect.Lock, rows []int) {
 	before := f.arrivals
 	if len(rows) > mostAssessed || before == nil && !f.isScanned {
@@ -179,7 +183,9 @@ func (f *folder) inSections(o *Arrangement, l *listing) ([]int, map[inspect.ID]t
 	}
 	slices.SortStableFunc(others, func(a, b placed) int {
 		order := comparePlaces(a.place, b.place)
-		if order == 0 && a.section.goesByArrival() { // two locks, of which one may be free
+		// Two locks have the same place. Compare only their keys, so that a row does not move when its lock becomes
+		// free.
+		if order == 0 && a.section.goesByArrival() {
 			return compareNames(o.Snap.Locks[a.row].ID.Key, o.Snap.Locks[b.row].ID.Key)
 		}
 		return order

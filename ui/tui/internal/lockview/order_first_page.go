@@ -11,8 +11,9 @@ import (
 	"dlock/ui/tui/internal/fn"
 )
 
-// Free locks keep their rows, and could fill the first page. A row in use below that page therefore swaps with one that
-// has been idle for a while. Each row's position, its seat, is remembered, so that no other row moves.
+// Free locks keep their rows, and could fill the first page, which is what the screen shows without scrolling. A row in
+// use below that page therefore swaps positions with a row on the page that has been idle for a while. Each row's
+// position, called its seat, is remembered for the next snapshot, so that no other row moves.
 
 // keepsSeatFor is how long a lock that was held only once stays on the page after its hold. A lock that is held
 // repeatedly stays for [betweenHolds]. For a group, the time runs from the last snapshot that listed one of its locks.
@@ -24,21 +25,22 @@ type seatNumbers map[inspect.ID]int
 // seating is what the list remembers of its first page.
 type seating struct {
 	numbers seatNumbers // nil while the default order applies
-	// neededAt is when the default order last had an idle row on the page, and one in use below it.
+	// neededAt is when the default order last had an idle row on the first page while a row in use was below that page.
 	neededAt time.Time
 }
 
-// occupant is a row that may be swapped, which excludes problems and suspects.
+// occupant is a row that may swap seats with another. Problems and suspects never do.
 type occupant struct {
 	row int
 	id  inspect.ID
-	// A row that is in use claims a seat on the page, and an idle one gives its seat up. A lock between two holds is
-	// neither.
+	// A row with isInUse moves onto the first page if it can, and a row with isIdle may be moved off it. Both are false
+	// for a lock that has been free only briefly; see [keepsSeatFor].
 	isInUse, isIdle bool
-	// recurs says that it is likely to be used again. usedAt is the end of its last hold, or zero.
+	// recurs says that the row's lock or group is likely to be held again. usedAt is when its last hold ended, or zero.
 	recurs bool
 	usedAt time.Time
-	// isOneOfMany says that it is a lock of a large group, which the default order puts below the others.
+	// isOneOfMany says that the row is a lock of a large group that is not folded. The default order puts such locks
+	// below the other healthy locks.
 	isOneOfMany bool
 	isSelected  bool
 }
@@ -63,13 +65,15 @@ func (f *folder) seat(o *Arrangement, l *listing) seatNumbers {
 	}
 
 	f.seating.restore(occupants)
-	if !o.isScrolled { // otherwise rows would vanish from the page that the user reads
+	// While the user has scrolled down, a swap would take rows away from the part of the list that they are reading.
+	if !o.isScrolled {
 		swapSeats(occupants[:room], occupants[room:])
 	}
 
 	seats := make(seatNumbers, len(rows))
 	remembered := make(seatNumbers, above+len(rows))
-	for n, row := range l.rows[:above] { // a row that stops being a suspect stays where it is
+	// Remember the positions of problems and suspects too, so that such a row stays where it is once it is healthy.
+	for n, row := range l.rows[:above] {
 		remembered[l.idOf(o.Snap.Locks, row)] = 1 + n
 	}
 	for n, one := range occupants {
@@ -117,7 +121,7 @@ func (f *folder) occupantOf(o *Arrangement, l *listing, row int) occupant {
 	return one
 }
 
-// hidesRowInUse reports whether a page of so many rows has an idle one, although one below it is in use.
+// hidesRowInUse reports whether the first room rows include an idle row, while a later row is in use.
 func hidesRowInUse(all []occupant, room int) bool {
 	hasIdleRow := slices.ContainsFunc(all[:room], func(one occupant) bool { return one.isIdle })
 	return hasIdleRow && slices.ContainsFunc(all[room:], func(one occupant) bool { return one.isInUse })
@@ -129,8 +133,8 @@ func (s *seating) restore(occupants []occupant) {
 	slices.SortStableFunc(occupants, func(a, b occupant) int { return cmp.Compare(number(a), number(b)) })
 }
 
-// swapSeats moves the rows in use from below onto the page, while rows there give way. The locks of a large group get
-// only the seats that the other rows leave.
+// swapSeats swaps each row in use from below with a row of page, for as long as [seatFor] finds a seat. The locks of
+// large groups are handled last, so that they get only the seats that remain.
 func swapSeats(page, below []occupant) {
 	for _, ofMany := range []bool{false, true} {
 		for n, one := range below {

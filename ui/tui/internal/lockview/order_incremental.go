@@ -19,7 +19,9 @@ type sorter struct {
 	by      Order
 	reverse bool
 	order   []ranked // all locks, whatever the filter
-	moved   []int32  // the new index of each lock of the previous snapshot, or dropped
+	// moved maps a lock's index in the previous snapshot to its index in the new one, or to [dropped] if the lock is
+	// gone.
+	moved []int32
 	// The last result, which is shared and never changed.
 	matches, rows []int
 	ids           []inspect.ID

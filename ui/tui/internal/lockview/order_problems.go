@@ -11,18 +11,21 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// mostAssessed bounds the locks that are assessed for each snapshot. It applies separately to the wanted locks of each
-// status, to the [notable] locks of each status, and to the rest. With one bound for all, a large leak would push other
-// problems down the list.
+// mostAssessed limits how many locks of a snapshot are checked for being a problem or a suspect. The limit applies
+// separately to each status among the locks that clients want, to each status among the [notable] locks, and to all
+// other locks. With a single limit, a large leak could use it up, and other problems would go unranked.
 const mostAssessed = 1000
 
-// rankedCase is a problem or a suspect of dlock why, or a lock that has stopped being one but keeps its place.
+// rankedCase is a problem or a suspect of dlock why, with its position in the default order. A lock that has recovered
+// may keep its rankedCase for a while, so that its row does not move; see [rankedCase.keepingPlace].
 type rankedCase struct {
 	diagnosis.Case
 	rank caseRank
-	// rankedAt is when the lock last had the severity of its rank. wantedAt is when clients last wanted the lock.
+	// rankedAt is the last time at which the lock was as severe as its rank says. wantedAt is when clients last wanted
+	// it.
 	rankedAt, wantedAt time.Time
-	// current is false for a lock that only keeps its place. Its Case is then outdated.
+	// current is false if the lock is no longer a problem or a suspect, and only keeps its row's position. Case then
+	// describes the lock as it was.
 	current bool
 }
 
@@ -37,8 +40,8 @@ func (c *rankedCase) isQuiet() bool {
 // cases has the problems and suspects of a list. It is replaced for each snapshot, and never changed.
 type cases map[inspect.ID]*rankedCase
 
-// CaseOf returns a lock's case from the survey of the shown snapshot. That case has facts that the lock alone lacks,
-// such as the size of its leak.
+// CaseOf returns a lock's case, if it is a problem or a suspect in the shown snapshot. The case was derived from many
+// locks together, so it has facts that the lock alone lacks, such as the size of its leak.
 func (v *View) CaseOf(l *inspect.Lock) (c diagnosis.Case, listed bool) {
 	ranked := v.cases[l.ID]
 	if ranked == nil || !ranked.current {
@@ -110,8 +113,9 @@ func (f *folder) candidates(locks []*inspect.Lock, selected int) (indexes []int,
 	return indexes, omitted
 }
 
-// surveyOf returns the cases that dlock why would list for the locks at indexes. It omits young holds, since healthy
-// jobs would otherwise move to the top and back.
+// surveyOf returns the cases that dlock why would list for the locks at indexes. The locks in omitted only count
+// towards the sizes of leaks. Suspects whose hold is too young to judge are left out: otherwise each healthy job would
+// jump to the top of the table and back.
 func surveyOf(s inspect.Snapshot, indexes []int, omitted []*inspect.Lock) cases {
 	all := s.Locks
 	s.Locks = make([]*inspect.Lock, len(indexes))
@@ -123,21 +127,23 @@ func surveyOf(s inspect.Snapshot, indexes []int, omitted []*inspect.Lock) cases 
 		a.Status = lockdesc.StatusOf(l)
 		return a
 	}
-	// The run counts as traced, so that unknown waiters alone make no lock a suspect. The summary reports those
-	// instead.
+	// Traced is set although no trace may have run. Otherwise the survey could list a lock as a suspect only because
+	// its waiters are unknown. The summary in the panel says "waiters unknown" instead.
 	survey := diagnosis.NewSurvey(s, diagnosis.Run{Began: s.At, Traced: time.Second, OfLiveView: true}, assess)
 	survey.CountInLeaks(omitted)
 
 	listed := make(cases)
 	for _, c := range slices.Concat(survey.Problems, survey.Suspects) {
-		// Without a quorum, a survey lists an unknown lock only while two clients try to acquire it, so its row would
-		// jump.
+		// Without a quorum, a lock of unknown status is left out. The survey lists it only at moments when two clients
+		// try to acquire it, so its row would keep jumping to the top and back.
 		isInOutage := c.Status.Name == inspect.StatusUnknown && words.QuorumLost(s.Target)
 		if c.Suspicion == diagnosis.Young || isInOutage {
 			continue
 		}
 		isOnlyAwaited := c.Suspicion == diagnosis.Wanted && !c.OutlastsSimilar && c.SoleWinner == ""
-		if isOnlyAwaited && hasOwnWatchdog(c) { // it must not look like the lock of a dead holder
+		// Clients wait for the lock, but its holder is known to be running. Rank it as a quiet suspect, not as possibly
+		// dead.
+		if isOnlyAwaited && hasOwnWatchdog(c) {
 			c.Suspicion = diagnosis.Renewing
 		}
 		listed[c.Lock.ID] = &rankedCase{Case: *c, rankedAt: s.At, current: true}

@@ -20,7 +20,8 @@ type caseRank struct {
 	section section
 	// own is the case as it was when it got its severity.
 	own *diagnosis.Case
-	// lead is the case by which the row is sorted. It is own, except that all locks of a leak share one.
+	// lead is the case by which the row is sorted. It equals own, except in a leak: all locks of a leak have the same
+	// lead, so that their rows stay together.
 	lead *diagnosis.Case
 }
 
@@ -42,14 +43,15 @@ func severityOf(c *diagnosis.Case) severity {
 	return s
 }
 
-// ranksByName reports whether a problem is ranked without regard to its waiters. While nodes fail, clients join and
-// leave the queue with each attempt.
+// ranksByName reports whether problems with a status are ranked as if they had no waiters. These statuses occur while
+// nodes fail. Clients then join and leave a lock's queue with each attempt, which would keep reordering the rows.
 func ranksByName(s inspect.Status) bool {
 	return s.Name == inspect.StatusUnknown || s.Name == inspect.StatusPartial || s.Name == inspect.StatusLost
 }
 
-// keptCase returns the case to rank by: earlier if the severity is unchanged, and otherwise a copy of latest. earlier
-// may be nil. A quiet suspect always gets the copy, so that it is ranked by its age once that is known.
+// keptCase returns the case to rank a lock by: earlier, which may be nil, if the severity is unchanged, and otherwise a
+// copy of latest. A quiet suspect always gets a copy of latest, since it is ranked by the age of its hold, which may
+// become known only later.
 func keptCase(earlier *diagnosis.Case, latest diagnosis.Case) *diagnosis.Case {
 	isRanked := earlier != nil && latest.Class() != diagnosis.Other
 	if isRanked && severityOf(earlier) == severityOf(&latest) {
@@ -62,11 +64,11 @@ func keptCase(earlier *diagnosis.Case, latest diagnosis.Case) *diagnosis.Case {
 	return &kept
 }
 
-// leakLeads has the case that gives each leak its place, by group. It is kept apart from the leak's locks, which change
-// as they expire.
+// leakLeads maps the pattern of each leaking group to the case by which all rows of that leak are sorted. The case is
+// stored by group and not by lock, so that the leak keeps its position when single locks expire.
 type leakLeads map[string]*diagnosis.Case
 
-// after returns the leads of the leaks that a survey lists.
+// after returns the leakLeads for the leaks in listed. A leak whose severity is unchanged keeps its entry from before.
 func (before leakLeads) after(listed cases) leakLeads {
 	leads := make(leakLeads)
 	for _, c := range listed {
@@ -91,11 +93,12 @@ func (c *rankedCase) rankListed(old *rankedCase, leads leakLeads) {
 	}
 }
 
-// keepingPlace lets a lock that has become less severe keep its row's place while clients still want it. It returns the
-// case with the old rank if so, and otherwise c, which is nil if the latest survey does not list the lock.
+// keepingPlace keeps a lock's row from moving down when the lock has become less severe, but clients still want it. old
+// is the lock's previous case, and c its case in the latest survey; either may be nil. It returns a case with the rank
+// of old if the row stays, and otherwise c.
 //
-// isChoosing says that the user has selected a row. If not, the panel is about the first row, which must then be the
-// worst.
+// isChoosing says that the user has selected a row. Without a selection the panel describes the first row, so a former
+// problem must then move below the current problems and suspects.
 func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Time, isChoosing bool) *rankedCase {
 	if old == nil || l.Muted {
 		return c
@@ -108,8 +111,8 @@ func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Tim
 	if is <= was || l.HoldStatus().Problem() || now.Sub(old.wantedAt) >= waitersReturn {
 		return c
 	}
-	// Once a suspect's long hold has ended, short waits behind the next holders are normal. The row stays if the user
-	// has selected one, since they may have just released this lock.
+	// The long hold that made the lock a suspect has ended. Short waits for its next holders are normal, so waiters no
+	// longer keep its row in place. They still do while any row is selected: the user may have just released this lock.
 	if was == diagnosis.Suspect && !isChoosing && old.longHoldHasEnded(l, now) {
 		return c
 	}
@@ -145,7 +148,7 @@ func (old *rankedCase) longHoldHasEnded(l *inspect.Lock, now time.Time) bool {
 	return wasLong && (isNew || l.State == inspect.Expired)
 }
 
-// compareCases puts the rows without a case last.
+// compareCases compares two cases by their position in the default order. A nil case sorts last.
 func compareCases(a, b *rankedCase) int {
 	switch {
 	case a != nil && b != nil:

@@ -20,10 +20,11 @@ func (v *View) busiest(sc *screen.Context) *inspect.Lock {
 	return fn.Find(v.visibleLocks(), func(l *inspect.Lock) bool { return l.ID == sc.Handovers.Busiest() })
 }
 
-// addBusiest adds the lock with the longest wait to the summary, or else busiest, which may be nil. It adds nothing if
-// the summary reports a problem with a lock.
+// addBusiest adds lines about one lock to the summary: the lock with the longest wait, or else the lock busiest, which
+// may be nil. It adds nothing if the summary reports a problem with a lock.
 func (p *infoPanel) addBusiest(sc *screen.Context, busiest *inspect.Lock) {
-	// While the header counts waiters, a lock without any would seem to contradict it.
+	// Prefer a lock with waiters. Otherwise the panel could say that no client waits while the screen's header counts
+	// some.
 	l := cmp.Or(sc.Counts.LongestAwaited, busiest)
 	warnsOfNodes := p.brief.Level == words.LevelWarning && len(words.Failed(sc.Target())) > 0
 	onlyNodesFail := warnsOfNodes && sc.Counts.Awaited == nil
@@ -37,7 +38,9 @@ func (p *infoPanel) addBusiest(sc *screen.Context, busiest *inspect.Lock) {
 	const longest = 36
 	key := sc.TruncateMiddle(screen.Live.Key(l.ID.Key), longest)
 	waiting := p.waitingFact(sc, l)
-	if sc.Tracing { // the lines below would move at each handover that the trace has yet to report
+	// Always show the line on waiters during a trace. Otherwise it would vanish after each handover until the trace
+	// catches up, and shift the lines below it.
+	if sc.Tracing {
 		waiting.Text = cmp.Or(waiting.Text, "unknown")
 	}
 	label := text.Safe("max wait")
@@ -140,8 +143,8 @@ func activityOf(sc *screen.Context, l *inspect.Lock) text.Safe {
 	return handovers
 }
 
-// busyFacts describes a lock that keeps changing hands. It has the same short lines during a hold and between
-// two, so that the panel holds still.
+// busyFacts describes a lock that keeps changing hands. It returns the same set of short lines whether the lock is held
+// or free at the moment, so that the panel's layout does not change with each hold.
 func busyFacts(sc *screen.Context, l *inspect.Lock) []words.Fact {
 	d := words.Describe(sc.Briefing(), l)
 	waiting := new(infoPanel).waitingFact(sc, l)

@@ -39,7 +39,8 @@ func clearingStep(sc *screen.Context, l *inspect.Lock) text.Safe {
 	return "Press c to clear this row."
 }
 
-// groupKeys offers a trace for any group, since polling misses its short holds.
+// groupKeys returns the keyboard shortcuts for the border of a group's panel. Where tracing is available, they include
+// it for every group, since polling misses short holds.
 func groupKeys(sc *screen.Context, g *GroupRow) text.Safe {
 	mutes := g.first != nil && screen.CanBeMuted(g.first)
 	return words.Join(keyGap, fn.OnlyIf(sc.Briefing().Samples, "o: trace"), fn.OnlyIf(mutes, "I: mute"), "enter: open")

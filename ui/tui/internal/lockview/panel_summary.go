@@ -49,8 +49,8 @@ func (v *View) hasUncountedUse(sc *screen.Context) bool {
 	})
 }
 
-// withoutRoutineFacts drops the facts of a calm summary that need no action. Renewals are one, since many clients never
-// renew. The state of a single server is the other, since the header shows it.
+// withoutRoutineFacts drops two facts from a summary that has no warning. The fact on renewals goes because many
+// clients never renew. The fact on nodes goes if there is only one server, because the screen's header shows its state.
 func withoutRoutineFacts(sc *screen.Context, b words.Brief) words.Brief {
 	b.Facts = slices.DeleteFunc(b.Facts, func(f words.Fact) bool {
 		return f.Kind == words.FactLiveness || f.Kind == words.FactNodes && len(sc.Target().Nodes) == 1
@@ -65,7 +65,8 @@ func (p *infoPanel) addUnreadKeys(scan inspect.Progress) {
 	}
 	const how = " (a: search all)"
 	f := words.Fact{Label: "not read", Text: "keys with other names" + how}
-	if scan.MorePossible > 0 { // the title counts only those that are listed
+	// Some possible locks are not listed. The table's title does not count them, so give their number here.
+	if scan.MorePossible > 0 {
 		more := "about " + text.Count(scan.MorePossible) + " more " + words.PossibleLock + words.Verb(scan.MorePossible, "", "s")
 		f.Text = more + fn.OnlyIf(scan.Outside > 0, ", and other names") + how
 		f.Short = more + how
@@ -73,8 +74,8 @@ func (p *infoPanel) addUnreadKeys(scan inspect.Progress) {
 	p.brief.Facts = append(p.brief.Facts, f)
 }
 
-// hidesWaiters reports whether clients may wait unseen for a busy lock, which may be nil. A refresh that finds it
-// free says nothing about them.
+// hidesWaiters reports whether l, which may be nil, keeps changing hands and may have waiters that dlock cannot see. It
+// judges by the last refresh that found the lock held, since a free lock says nothing about waiters.
 func hidesWaiters(sc *screen.Context, l *inspect.Lock) bool {
 	if l == nil || sc.Tracing || !sc.ChangesHands(l) {
 		return false
@@ -140,8 +141,9 @@ func (v *View) compareSuspects(a, b *rankedCase) int {
 	return cmp.Or(fn.TrueFirst(standsOut(a), standsOut(b)), compareCases(a, b))
 }
 
-// afterTrace puts the result of a trace of all locks into the summary's first line, in place of "waiters unknown". Any
-// other caveat in that line becomes a note, since such caveats come and go.
+// afterTrace rewrites the summary's headline once all locks have been traced: the trace's result replaces "waiters
+// unknown". If the headline had a different caveat, that caveat moves to a note below, so that the headline does not
+// change whenever such a caveat appears or ends.
 func afterTrace(sc *screen.Context, b words.Brief) words.Brief {
 	recallsProblem := b.Level == words.LevelClear && sc.TracedProblem != nil
 	if sc.TracedAt.IsZero() || !b.SaysNoAlarm && !recallsProblem {

@@ -15,11 +15,13 @@ import (
 // The cursor may rest on a healthy row, as it does after a release. The panel then points to the worst problem
 // elsewhere, so that it does not suggest that all is well.
 
-// concern says how much a panel has to report about its own subject.
+// concern says whether the lock or group that a panel describes has a problem, has only advice, or needs no action. It
+// decides how [infoPanel.pointTo] mentions a problem elsewhere.
 type concern uint8
 
 const (
-	isTrouble concern = iota // a problem or the summary
+	// isTrouble is for the panel of a problem, and for the summary. Neither mentions a problem elsewhere.
+	isTrouble concern = iota
 	hasAdvice
 	needsNoAction
 )
@@ -49,7 +51,8 @@ func (f *folder) worstProblem(locks []*inspect.Lock, matching []int) worstProble
 		}
 	}
 
-	// The survey omits some problems, such as votes that a race explains.
+	// Some locks with a problem are not in f.ranked, because dlock why does not list them. An example is a split vote
+	// that racing clients explain. Pick the worst of those by status.
 	worst := -1
 	for i := range members {
 		isWorse := members[i].problem && (worst < 0 || members[i].statusRank < members[worst].statusRank)
@@ -69,7 +72,7 @@ type trouble struct {
 	isOfLock bool
 }
 
-// troubleOf is what the panel would be about if no row were selected.
+// troubleOf returns the deployment's worst problem, which the panel would describe if no row were selected.
 func (v *View) troubleOf(sc *screen.Context) trouble {
 	where := fn.OnlyIf(sc.Merged, " in "+sc.Deployment)
 	if v.worst.lock != nil && !v.summaryComesFirst(sc.Snap) {
@@ -102,8 +105,8 @@ func (p worstProblem) fact(sc *screen.Context, where text.Safe) words.Fact {
 	return words.Fact{Text: words.Join(": ", what+more, how) + ".", Short: words.Join(": ", what, how) + "."}
 }
 
-// pointTo makes t the action of a panel that has none of its own. A panel with its own advice keeps it, and gets an
-// extra line if t is another lock's problem.
+// pointTo mentions t, the worst problem elsewhere, in the panel. If the selected row needs no action, t becomes the
+// panel's advice. If the row has advice but no problem, t gets an extra line, provided that t is about a lock.
 func (p *infoPanel) pointTo(t trouble) {
 	switch {
 	case t.Text == "":

@@ -14,7 +14,8 @@ import (
 
 // A lock keeps its row between two holds. Otherwise all rows below it would move up and down with each hold.
 
-// mostFreeRows bounds the rows of free locks, since names that are used only once would bury the held locks.
+// mostFreeRows limits how many free locks keep a row. Otherwise keys that are locked only once would bury the held
+// locks.
 const mostFreeRows = 24
 
 // WithFreeLocks adds to a snapshot the free locks that still have a row, but ended too long ago for the snapshot to
@@ -28,7 +29,8 @@ func (v *View) WithFreeLocks(s inspect.Snapshot) inspect.Snapshot {
 
 	free := make(map[inspect.ID]*inspect.Lock)
 	for _, l := range v.FreeLocks() {
-		// Only a scan finds the next hold of a lock with several keys.
+		// A lock that consists of several keys may be held again without polling noticing it; only a scan would find
+		// that hold. Such a lock must not be shown as free.
 		mayBeHeld := len(dialect.Parts(l.ID.Key)) > 0 && !s.Scan.AsOf.IsZero()
 		end := lockdesc.LastHold(l).End
 		isRecent := s.At.Sub(end) < keepsRowFor && !end.Before(v.WorkloadBegan)
@@ -61,14 +63,15 @@ func (v *View) FreeLocks() (free []*inspect.Lock) {
 	return free
 }
 
-// isFreeAfterOverlap reports whether a free lock has had two holders. Only a trace sees that problem, so snapshots do
-// not keep listing the lock.
+// isFreeAfterOverlap reports whether a lock is free, and had two holders at once. Only a trace detects that problem, so
+// the snapshots, which come from polling, soon drop the lock, and the view must keep its row.
 func isFreeAfterOverlap(l *inspect.Lock) bool {
 	return l.State == inspect.Expired && l.Status() == inspect.Status{Name: inspect.StatusTwoHolders}
 }
 
-// withoutDemand returns a copy of a lock that snapshots no longer list, without its outdated waiters and findings. Its
-// history and the bugs of its clients stay true, and are kept.
+// withoutDemand returns a copy of a lock that snapshots no longer list, without its waiters and most findings, which
+// are outdated. It keeps the lock's history, and the findings about bugs in how clients use the lock, which remain
+// true.
 func withoutDemand(l inspect.Lock) *inspect.Lock {
 	l.TraceResult = nil
 	l.Waiters = inspect.Maybe[int]{}
@@ -80,8 +83,9 @@ func withoutDemand(l inspect.Lock) *inspect.Lock {
 	return &l
 }
 
-// updateNodes updates each node's reply for a lock that snapshots no longer list. Its key is still polled, so a
-// reachable node must lack it: otherwise the lock would be listed.
+// updateNodes brings l.Copies up to date with the state of the nodes, for a lock that snapshots no longer list. A
+// reachable node is taken not to have the key: the key is still polled, so the snapshot would list the lock if any node
+// had it.
 func updateNodes(l *inspect.Lock, nodes []inspect.NodeStatus) {
 	l.Copies = slices.Clone(l.Copies)
 	l.Votes.Unreachable = 0
@@ -115,8 +119,8 @@ func answerWithoutKey(n *inspect.NodeStatus, last inspect.Answer) inspect.Answer
 	return inspect.AnswerFree
 }
 
-// freeRows returns the ended locks that keep their rows: first those that were held more than once, and
-// then the latest.
+// freeRows returns the indexes of up to [mostFreeRows] ended locks that keep their rows. It prefers locks that were
+// held more than once, and then those that ended most recently.
 func (f *folder) freeRows(s *inspect.Snapshot) (kept []int) {
 	for i := range f.members.Values {
 		m := &f.members.Values[i]

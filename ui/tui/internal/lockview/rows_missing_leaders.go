@@ -11,8 +11,9 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// A missing leader may have no key, and so no lock. It gets a row above the locks, which cannot be selected. The
-// summary says what to do about it.
+// A leader is missing if the user has stated that a lock should always be held, and it is not. The key may not exist,
+// so the snapshot may have no lock to show. A missing leader therefore gets a special row above the locks. That row
+// cannot be selected; the summary says what to do.
 
 // mostLeaderRows bounds these rows, so that a small screen keeps room for locks. The header counts all missing leaders.
 const mostLeaderRows = 3

@@ -16,7 +16,8 @@ import (
 
 const noQuorum text.Safe = "no quorum"
 
-// lacksQuorum is false if no node is reachable at all, since the fault may then be dlock's own connection.
+// lacksQuorum reports whether a lock's state is unknown because too few nodes are reachable. It is false if no node is
+// reachable at all, since the fault may then be in dlock's own connection.
 func lacksQuorum(l *inspect.Lock) bool { return l.LacksQuorum() && l.Votes.Unreachable < l.Votes.Of }
 
 // saysNoQuorum reports whether a lock has no quorum, and no hold that may still be running.
@@ -61,8 +62,8 @@ func withoutUnverifiedFree(s *inspect.Snapshot) []*inspect.Lock {
 	})
 }
 
-// withoutEmptyGroups drops a group's row of healthy locks if it is empty and the group also has a row of problems. It
-// is for a lost quorum, when no lock is healthy.
+// withoutEmptyGroups drops a group's row of healthy locks if that row counts no lock, and the group also has a row of
+// problems in more. It is called while the quorum is lost, when no lock is healthy.
 func withoutEmptyGroups(rows []int, groups []*GroupRow, more map[likeness]*GroupRow) []int {
 	empty := make(map[*GroupRow]bool)
 	for k := range more {
@@ -71,7 +72,8 @@ func withoutEmptyGroups(rows []int, groups []*GroupRow, more map[likeness]*Group
 	return slices.DeleteFunc(rows, func(row int) bool { return row < 0 && empty[groups[-1-row]] })
 }
 
-// isRecoveredAttempt reports whether a node that stores a waiter's token is in quarantine, and has not voted for it.
+// isRecoveredAttempt reports whether a lock is not held, and a node that stores its only token does not count as a vote
+// for that token. That happens when a waiting client writes its token to a restarted node that may not vote yet.
 func isRecoveredAttempt(l *inspect.Lock, node int) bool {
 	if l.State == inspect.Held || len(l.Owners) != 1 {
 		return false

@@ -9,15 +9,17 @@ import (
 	"dlock/ui/tui/internal/fn"
 )
 
-// The row of a group has no holder, TTL or votes, so the lines that the table leaves free show the group's held locks.
-// These spare rows come and go. They therefore have no lanes, and come below the groups and all other certain locks.
+// The row of a group shows no holder, TTL or votes, so lines that would stay empty show some of the group's held locks.
+// These spare rows come and go with each hold. To keep other rows from moving, they get no lanes, and come below the
+// folded groups and all other keys that are known to be locks.
 
 // spareLocks has the indexes of the locks that may get a spare row, by group.
 type spareLocks map[*group][]int
 
 // offer adds lock i of a folded or quiet group, if it is certain and healthy.
 func (s spareLocks) offer(i int, m *member) {
-	isHealthy := !m.isCase || m.isInQuietGroup() // all keys of a quiet group are long holds, and may be cases
+	// The keys of a quiet group may be quiet suspects merely because they last long, so they count as healthy here.
+	isHealthy := !m.isCase || m.isInQuietGroup()
 	if m.certain && isHealthy && len(s[m.group]) < mostAssessed {
 		s[m.group] = append(s[m.group], i)
 	}
@@ -39,7 +41,8 @@ func (f *folder) spareRoom(o *Arrangement, rows []int) int {
 	return max(0, free-min(free-free/2, len(rows)+otherLaneLines))
 }
 
-// spareRows chooses up to n locks. The quiet groups get only the rows that the others leave.
+// spareRows chooses up to n locks for spare rows. Keys of quiet groups are chosen only if the other groups have too
+// few.
 func (f *folder) spareRows(locks []*inspect.Lock, spare spareLocks, n int) []int {
 	quiet := maps.Clone(spare)
 	maps.DeleteFunc(quiet, func(g *group, _ []int) bool { return !g.isQuiet })

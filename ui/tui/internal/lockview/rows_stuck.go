@@ -8,11 +8,13 @@ import (
 	"dlock/ui/tui/internal/lockinfo"
 )
 
-// A dead worker may leave more stuck locks than the few that always keep their rows in a folded group. The surplus gets
-// the table's free lines before the healthy locks of rows_spare.go do.
+// In a folded group, only the first [fewKeys] locks with the same problem always get their own rows, but a dead worker
+// may leave more stuck locks than that. The others get rows if the table has free lines, and take those lines before
+// the spare rows of healthy locks do.
 
-// mayGetStuckRow reports whether lock i, which has no row yet, may belong to a dead holder. Other problems, such as a
-// missing vote, end with each short hold, so their rows would change too fast to read.
+// mayGetStuckRow reports whether lock i, which has no row yet, is in a folded group and may belong to a dead holder.
+// Locks with other problems, such as a missing vote, do not qualify: those problems end with each short hold, so their
+// rows would change too fast to read.
 func (f *folder) mayGetStuckRow(o *Arrangement, i int) bool {
 	m := &f.members.Values[i]
 	if o.folding != FoldUnreadable || !m.group.folded || m.over || !m.certain {
@@ -35,7 +37,8 @@ func (f *folder) fittingStuckRows(o *Arrangement, rows, stuck []int) int {
 	if len(stuck) <= free {
 		return len(stuck)
 	}
-	shared := make(map[likeness]bool) // the rows that count the rest
+	// The stuck locks that do not fit are counted in one group row for each likeness, and those rows need lines too.
+	shared := make(map[likeness]bool)
 	for _, i := range stuck {
 		m := &f.members.Values[i]
 		if m.problem {
@@ -45,8 +48,9 @@ func (f *folder) fittingStuckRows(o *Arrangement, rows, stuck []int) int {
 	return max(0, free-len(shared))
 }
 
-// reservedLines is how many lines the other rows need. It does not depend on which healthy locks are held just now,
-// or rows would come and go with each of their holds.
+// reservedLines returns how many lines to keep for rows other than the extra stuck locks. For an unfolded group it uses
+// the recent peak number of locks. With the present number, rows of stuck locks would come and go with each healthy
+// hold.
 func (f *folder) reservedLines(rows []int) (n int) {
 	for _, g := range f.groups {
 		if !g.folded && !g.isQuiet {
@@ -63,8 +67,8 @@ func (f *folder) reservedLines(rows []int) (n int) {
 
 func (m *member) standsOutOfFoldedGroup() bool { return m.group.folded && (m.problem || m.isCase) }
 
-// OnlyFillsLine reports whether the lock in row i is listed only because a line was free, and has no alarm for a stuck
-// hold. Its holder may well be running.
+// OnlyFillsLine reports whether the lock in row i has a row only because a line was free, and dlock does not report its
+// hold as stuck. Its holder may well be running.
 func (v *View) OnlyFillsLine(i int) bool {
 	l := v.LockAt(i)
 	return v.isSpare(l) || slices.Contains(v.stuckRows, v.Rows[i]) && !lockinfo.HasStuckHold(l)

@@ -20,7 +20,8 @@ import (
 // View is the table of locks: its rows, their order and the selection. The selection is kept by ID, so it follows its
 // row when the order changes.
 type View struct {
-	// Folds are the wider groups that replace many similar patterns, and the busy groups that stay apart from those.
+	// Folds has the groups that were formed by merging many similar patterns into one wider pattern. It also has the
+	// groups with so many holds that they were not merged. [View.patternOf] looks up a key's group here first.
 	Folds inspect.Groups
 
 	Extras
@@ -100,8 +101,8 @@ func (v *View) Step(d int) {
 	}
 }
 
-// NothingChosen reports that the user has neither selected a row nor changed the filter, so that
-// the screen describes the worst problem.
+// NothingChosen reports whether the user has neither selected a row nor typed a filter. The filter that opening a group
+// sets does not count. The panel then describes the worst problem, or shows the summary.
 func (v *View) NothingChosen() bool {
 	return v.MovedAt.IsZero() && (v.Filter.Empty() || v.Filter.Source == v.Opened)
 }
@@ -116,7 +117,8 @@ func (v *View) Overview(s *inspect.Snapshot, all *lockinfo.Counts) bool {
 	return v.IsNarrated() || v.NothingChosen() && (!worst || v.summaryComesFirst(s))
 }
 
-// summaryComesFirst reports whether the summary has something worse to say than any lock's problem.
+// summaryComesFirst reports whether the deployment has a problem that outranks any single lock's: the quorum is lost,
+// restarted nodes may not vote yet, or a leader has been missing for too long.
 func (v *View) summaryComesFirst(s *inspect.Snapshot) bool {
 	isQuarantined := !words.QuarantineEnd(s).IsZero() || words.IsQuarantinedInOutage(s)
 	return words.QuorumLost(s.Target) || isQuarantined || v.leaders.hasProblem
@@ -217,8 +219,8 @@ type titleCounts struct {
 	held int
 }
 
-// countedRows returns the counts for the title. Most ended locks have no row, so they count only if the filter names a
-// state.
+// countedRows returns the counts for the table's title. Ended locks are counted only if the filter asks for a state,
+// since only then do all of them get a row.
 func (v *View) countedRows(sc *screen.Context) titleCounts {
 	all := titleCounts{sc.Counts.Rows, sc.Counts.Held}
 	if !v.Filter.NamesState() {
@@ -273,8 +275,8 @@ func (v *View) countTitle(sc *screen.Context, rows int, all titleCounts) text.Sa
 	return text.Count(rows) + " of " + words.Plural(n, "key", "keys")
 }
 
-// patternsWithin names all patterns in w cells, or else the first, or else only their number. It never cuts a pattern,
-// since a part would read as a different one.
+// patternsWithin lists all patterns if they fit into w cells. Otherwise it gives the first with a count of the rest, or
+// only their number. It never truncates a pattern, since the remainder would look like a different pattern.
 func patternsWithin(w int, patterns []string) text.Safe {
 	all := screen.CleanAll(patterns)
 	first := all[0] + " and " + words.Plural(len(all)-1, "more pattern", "more patterns")
@@ -318,7 +320,8 @@ func (v *View) render(sc *screen.Context, m *screen.MergedRows) []string {
 	if showsVotes {
 		side = func(w, h int) []string { return votesAbove(sc, p.lock, w, h, events) }
 	}
-	hasGuide := lay.Footer > 0 && !showsVotes || v.IsNarrated() // the footer or the narrator reports events
+	// With hasGuide the pane of events is left out, because the footer or the demo's narrator already reports events.
+	hasGuide := lay.Footer > 0 && !showsVotes || v.IsNarrated()
 	switch {
 	case lay.Beside > 0 && hasGuide:
 		return draw.SideBySide(w, v.table(sc, m, below, w-lay.Beside, h), p.boxed(sc, lay.Beside, h))
@@ -356,7 +359,7 @@ func (v *View) hasRoomForPanel(lay screen.Layout, m *screen.MergedRows) bool {
 
 func (v *View) ListFilter() *filter.Filter { return &v.Filter }
 
-// mark is the cell after the cursor in a row of the table.
+// mark returns "*" for a row that the user has marked, and otherwise a space. It is drawn next to the cursor's column.
 func mark(sc *screen.Context, id inspect.ID) text.Safe {
 	if sc.Marks.Has(id) {
 		return "*"
@@ -374,7 +377,9 @@ func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, omitted stri
 		scope = []text.Safe{"scope: all keys"}
 	} else if omitted != "" {
 		prefix := `"` + words.Prose(omitted) + `"`
-		scope = []text.Safe{"shown without " + prefix, prefix + " omitted", ""} // missing rows matter more
+		// The last form is empty: if room is short, the note on the prefix yields to the notes on keys that are not
+		// listed.
+		scope = []text.Safe{"shown without " + prefix, prefix + " omitted", ""}
 	}
 	switch {
 	case scan.Unread > 0:
@@ -382,7 +387,8 @@ func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, omitted stri
 			"skipped " + words.Plural(scan.Unread, "likely non-lock key", "likely non-lock keys"),
 			text.Count(scan.Unread) + " skipped",
 		}
-	case scan.Others > 0 && !words.AllKeys(scan) && v.Filter.Empty(): // after a filter it reads as more matches
+	// With a filter, "about 5 more" would be misread as five more locks that match the filter.
+	case scan.Others > 0 && !words.AllKeys(scan) && v.Filter.Empty():
 		more := "about " + text.Count(scan.Others) + " more"
 		names = []text.Safe{more + " elsewhere (a: search all)", more + " (a: search all)"}
 	}
@@ -437,8 +443,8 @@ func (v *View) visibleLocks() (locks []*inspect.Lock) {
 	return locks
 }
 
-// nearRows returns the visible rows and some above and below them. Names are shortened so that they stay distinct among
-// these rows, and scrolling therefore seldom changes a name.
+// nearRows returns the visible rows and up to 30 above and below them. Long keys are abbreviated so that they differ
+// from all keys in these rows, not only from the visible keys. Scrolling therefore seldom changes an abbreviation.
 func (v *View) nearRows() []row {
 	const beyond = 30
 	from, to := v.Window()

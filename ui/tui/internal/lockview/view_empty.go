@@ -107,8 +107,8 @@ func (v *View) noMatch(sc *screen.Context, p *draw.Page) {
 	p.Text(sc.Plain, "Press "+fn.OnlyIf(sc.CanSample, "o to trace the waiters, or ")+"esc to clear the filter.")
 }
 
-// allEnded reports whether the table is empty only because its locks are between two holds. The screen then keeps its
-// layout.
+// allEnded reports, for an empty table, whether locks are in use but all happen to be free at this refresh. The panel
+// then stays on the screen, so that the layout does not change until the next hold.
 func (v *View) allEnded(sc *screen.Context) bool {
 	expectsLocks := len(v.Matching) > 0 || v.Narrator != nil && sc.Snap.Scan.Passes > 0
 	return v.Filter.Empty() && expectsLocks && !sc.MayMissLocks()
@@ -294,7 +294,8 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 		return fn.OnlyIf(words.Remedy(t, n) != "", "Rejected: "+words.Remedy(t, n)+".")
 	case n.RepliesLate:
 		return "The server is slow or hung. To wait longer for its replies, start dlock with --timeout 5s."
-	case has("server name"): // a certificate error, which the next case would take for one of DNS
+	// This certificate error contains "name", so it must be matched before the next case takes it for a DNS error.
+	case has("server name"):
 		return "TLS: the certificate is for another hostname. Connect by that name, or set it with --sni."
 	case has("no such host", "name", "lookup", "resolve"):
 		return "DNS: check that the hostname is correct and resolves on this machine."
@@ -335,7 +336,8 @@ func newLocksNote(sc *screen.Context) text.Safe {
 		named := slices.DeleteFunc(slices.Clone(p.Match), func(glob string) bool {
 			return strings.IndexAny(glob, "*?[") == 0
 		})
-		// The sentence below gives the reason, so ScanAge must not.
+		// Clear these fields in the copy p, or ScanAge would repeat what the sentence below says about the tracked
+		// keys.
 		p.Tracking = false
 		p.Untracked = ""
 		return "New keys in " + words.Names(named) + " appear on the next refresh. Other locks appear after a scan: " +
@@ -344,8 +346,8 @@ func newLocksNote(sc *screen.Context) text.Safe {
 	return "Newer locks may be missing: " + words.ScanAge(p, sc.Now) + "."
 }
 
-// searched returns the progress of a snapshot's scan. Stores other than Redis list their locks directly, so a pattern
-// for all keys is dropped there.
+// searched returns the progress of a snapshot's scan, for display. On stores other than Redis it removes a pattern that
+// matches all keys: those stores list their locks directly, so "all keys" would mean nothing there.
 func searched(s *inspect.Snapshot) inspect.Progress {
 	scan := s.Scan
 	if !s.Target.OnRedis() && words.AllKeys(scan) {

@@ -45,7 +45,6 @@ func (r row) lockKey() string {
 }
 
 // narratedKeys returns the locks that the narrator wants to have a row at all times.
-
 func (v *View) narratedKeys() []string {
 	if v.Narrator == nil {
 		return nil

@@ -36,8 +36,8 @@ func (v *View) RenderMerged(sc *screen.Context, m *screen.MergedRows) []string {
 	})
 }
 
-// mergedScan combines the scans of all deployments. It keeps the patterns only if they agree, and adds up the keys that
-// were left out.
+// mergedScan combines the scans of all deployments. It keeps the key patterns only if the deployments scan the same
+// patterns, and adds up their counts of keys that are not listed.
 func mergedScan(m *screen.MergedRows) inspect.Progress {
 	all := inspect.Progress{Match: m.Contexts[m.Focus].Snap.Scan.Match}
 	for _, sc := range m.Contexts {
