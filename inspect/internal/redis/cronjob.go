@@ -16,8 +16,8 @@ import (
 // A cron job's lock has no lock word, but is isolated: few other keys have similar names. See
 // [dialect.Libraries.IsIsolated]. The search for such keys runs once per node at the end of the first pass, when all
 // names are known.
-// It queries the type and TTL of up to maxIsolatedChecks keys, and reads up to maxIsolatedReads of them. The same limit
-// applies to the later reads of [namedSiblings].
+// It queries the type and TTL of up to maxIsolatedChecks keys, and reads the values of up to maxIsolatedReads of them.
+// [server.findNamedSiblings] may later read up to maxIsolatedReads more values.
 const maxIsolatedChecks, maxIsolatedReads = 500, 20
 
 // findIsolated returns the isolated keys among the names of the pass that is ending.
@@ -32,7 +32,8 @@ func (srv *server) findIsolated(ctx context.Context, c *cost, s *scanState) ([]s
 	return srv.readIsolated(ctx, c, s, names)
 }
 
-// worthReading returns the names that may be a job's lock by their type and TTL, without those that are listed anyway.
+// worthReading returns the names whose type and TTL fit a cron job's lock. It leaves out companions, and the keys that
+// are listed already or match a glob. ttlLimit gives the longest TTL to accept for a name.
 func (srv *server) worthReading(
 	ctx context.Context, c *cost, s *scanState, names []string, ttlLimit func(name string) time.Duration,
 ) ([]string, error) {
@@ -72,17 +73,19 @@ func (srv *server) readIsolated(ctx context.Context, c *cost, s *scanState, name
 	return found, nil
 }
 
-// keepFirstRead keeps the [keyFilter]'s read of a key that any node's search for isolated keys may still list. Only
-// this first read has the key's idle time. The filter's limits bound the number of such reads.
-// It applies only together with spot checks, since an added age would change the order of the locks that a script gets.
+// keepFirstRead saves the sample of a key that the [keyFilter] has read and not listed, if the key may be a cron job's
+// lock. Some node may later list the key as isolated, and by then the filter's read may have reset its idle time. The
+// filter's limits on reads also bound the number of saved samples.
+// Nothing is saved unless spot checks are enabled. The idle time gives the lock an age, which would change the order of
+// the locks in output meant for scripts.
 func (srv *server) keepFirstRead(s *scanState, key string, sample evidence.Sample) {
 	if s.forms.isEnabled && s.siblings != nil && srv.mayBeJobLock(key, &sample) {
 		srv.firstReads.Store(key, sample)
 	}
 }
 
-// attachFirstReads sets the reads that [server.keepFirstRead] has kept as the previous samples of their keys. Each read
-// is used once.
+// attachFirstReads sets Before in each question whose key has a sample from [server.keepFirstRead], and then forgets
+// that sample. It skips the questions that have a previous sample already, and the keys for which applies is false.
 func (srv *server) attachFirstReads(about []store.Question, applies func(key string) bool) {
 	for n := range about {
 		q := &about[n]

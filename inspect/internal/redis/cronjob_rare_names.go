@@ -19,7 +19,8 @@ const (
 // do not suggest data.
 type siblingCounter struct {
 	counts map[keyname.Pattern]int
-	// hinted has the names with a word such as job, which the others must not crowd out.
+	// These are the candidate names. hinted has the names with a word such as "job", and others has the rest. Each list
+	// has its own size limit, so that many other names cannot displace a hinted name.
 	hinted, others []string
 	named          namedSiblings
 }
@@ -60,8 +61,8 @@ func (s *siblingCounter) add(name string, of *dialect.Libraries) {
 	}
 }
 
-// rareNames returns the names that have few siblings, those with a word such as job first. They are sorted, so that
-// each run and each node picks the same.
+// rareNames returns the names that have few siblings. Names with a word such as "job" come first. Both parts are
+// sorted, so that each run and each node reads the same keys when only the first few can be read.
 func (s *siblingCounter) rareNames() []string {
 	slices.Sort(s.hinted)
 	slices.Sort(s.others)

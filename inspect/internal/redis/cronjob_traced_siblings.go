@@ -8,9 +8,9 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// namedSiblings keeps the names that have no ID, by prefix. A trace may later show that clients use other keys under
-// the same prefix (their siblings) as locks. The kept keys then count as isolated, even if the prefix suggests data, as
-// Laravel's cache prefix does.
+// namedSiblings stores the scanned names that have no ID, by prefix. A trace may later show that clients use other keys
+// under the same prefix (their siblings) as locks. The stored names are then checked as possible cron job locks, even
+// if the prefix suggests data, as Laravel's cache prefix does.
 type namedSiblings struct {
 	byPrefix map[string][]string // by [dialect.SiblingPrefix]
 	taken    int                 // how many names takeDue has returned, at most maxIsolatedReads
@@ -48,8 +48,9 @@ func (s *namedSiblings) takeDue(of *dialect.Libraries) (due []string) {
 	return due
 }
 
-// findNamedSiblings adds to found the kept keys that look like locks and are at least a minute old. A key's age is
-// estimated from how far its TTL is below the usual TTL of its siblings.
+// findNamedSiblings checks the names in s.named whose siblings have turned out to be locks. It appends to found the
+// keys that look like locks and are at least a minute old. A key counts as that old if its TTL is a minute or more
+// below the usual TTL of its siblings.
 func (srv *server) findNamedSiblings(ctx context.Context, c *cost, s *scanState, found []string) ([]string, error) {
 	due := s.named.takeDue(&srv.of.libraries)
 	if len(due) == 0 {

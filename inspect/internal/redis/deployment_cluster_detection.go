@@ -27,8 +27,9 @@ func (e *endpoint) current() *deployment {
 func (e *endpoint) Layout() *store.Layout          { return e.current().Layout() }
 func (e *endpoint) Trouble() (names, why []string) { return e.current().Trouble() }
 
-// undecided reports whether a lookup must check if the server is a shard. That is so before the first lookup, and again
-// if INFO later shows cluster mode, as for a server that was down at first.
+// undecided reports whether the next lookup must check if the server is a shard of a cluster. It is true before the
+// first lookup. It becomes true again if INFO later shows cluster mode, as when the server was down during the first
+// lookup.
 func (e *endpoint) undecided() bool {
 	return e.cluster.Load() == nil && (!e.queried.Load() || e.single.layout.servers[0].known().Cluster)
 }
@@ -50,7 +51,9 @@ func (e *endpoint) LookUp(ctx context.Context, healthy []string) (changed bool) 
 		return false
 	}
 	d := newDeployment([]*node.Node{whole}, e.single.options)
-	d.isolated = e.single.isolated // shared, since a running inspection still uses the first deployment's libraries
+	// The two deployments share the set of isolated keys. A running inspection still asks e.single.libraries whether a
+	// key is isolated, and must see the keys that d finds.
+	d.isolated = e.single.isolated
 	d.LookUp(ctx, nil)
 	e.single.superseded.Store(true)
 	return e.cluster.CompareAndSwap(nil, d)

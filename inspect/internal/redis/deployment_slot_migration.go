@@ -12,13 +12,13 @@ import (
 	"dlock/lockcore/node"
 )
 
-// Departed returns which of the given slots this server has given away or is migrating. Each has the address of its
-// destination, or "" if that is unknown.
-// Only the server itself knows this in time. The slot map shows no open migration, and other servers learn of a
-// finished one later.
+// Departed returns which of the given slots this server has given away or is migrating. It maps each such slot to the
+// address of its destination, or to "" if that is unknown.
+// Only the server itself knows this in time. The slot map does not show a migration in progress, and other servers
+// learn of a finished migration with a delay.
 //
-// Each slot is queried with PTTL, whose redirect names the destination. If CLUSTER NODES is permitted, the slots that
-// it shows to stay are not queried.
+// For each slot it sends PTTL for a missing key, and a MOVED or ASK reply names the destination. If CLUSTER NODES is
+// permitted, no PTTL is sent for the slots that, according to its reply, stay on this server.
 func (srv *server) Departed(ctx context.Context, slots []int) (map[int]string, error) {
 	c := &cost{answered: true}
 	departed := make(map[int]string)

@@ -23,10 +23,20 @@
 // # Terms
 //
 //   - A Watch polls the servers repeatedly. A Look polls them once, and a Stream reads very many locks in batches.
-//   - A page is one SCAN with its reply, and a pass is all pages from cursor 0 back to 0.
+//   - A page is one SCAN with its reply, and a pass is all pages from cursor 0 back to 0. The main pass decides which
+//     keys exist. A matched pass is an extra pass with a MATCH pattern, which finds locks sooner than a slow main pass.
+//   - The globs are the key patterns that select the locks, such as lock:*. A scan that discovers locks also looks
+//     at names outside the globs. A survey only counts such names.
+//   - A key is listed, or has a row, if it is reported as a lock or a possible lock. A possible lock is a key that may
+//     as well be application data. A lock word is a word such as "lock" in a key's name.
+//   - A key is isolated if few other keys have similar names, as is usual for the lock of a cron job.
+//   - A sample is what one poll has learned about a key on one server. Its reading is the decoded value.
+//   - A server's facts are its clock, role, INFO and settings, as last read.
 //   - A companion is a lock's auxiliary key, such as its queue or fencing counter.
-//   - A group, a family and a form are each a set of names that differ only in IDs. docs/internals/inspection.md
-//     compares them. A group is followed if its possible locks are listed too.
+//   - A group, a family and a form are each a set of names that differ only in IDs, such as order:17 and order:18.
+//     docs/internals/inspection.md compares them. A group is followed once it is known to have locks, and its possible
+//     locks are then listed too.
+//   - A trace is the stream of other clients' commands that MONITOR shows. Another package records it.
 //
 // # Idle times
 //
@@ -35,6 +45,6 @@
 // not the predicted one, if the idle time shows an access, or on a user's request. It is also read at growing
 // intervals, since the idle time shows nothing right after a read, and a key without a TTL has no other sign of change.
 //
-// All reads go through Node.Peek, which keeps idle times where that is safe. [evidence.OwnRead] says whether
-// a read did. The schedule is the same in both cases, since it also bounds the load.
+// All reads go through Node.Peek, which avoids resetting idle times where that is safe. [evidence.OwnRead] says whether
+// a read has left the idle time intact. Values are read equally rarely in both cases, since that also bounds the load.
 package redis

@@ -28,9 +28,9 @@ const (
 // minClockJump is the smallest step of a server's clock that is reported.
 const minClockJump = 100 * time.Millisecond
 
-// clockJump returns how far a server's clock was stepped between two readings. It compares the server's clock with both
-// the local monotonic clock and the local wall clock. The smaller result counts, since the local clock may have been
-// stepped, or this machine suspended.
+// clockJump returns how far a server's clock was stepped between two readings. It measures the step twice, against the
+// local monotonic clock and against the local wall clock, and returns the smaller result. Either measurement alone
+// could show a false step: the local wall clock may have been set, and the monotonic clock may stop during a suspend.
 func clockJump(before, after evidence.ClockReading) (time.Duration, bool) {
 	if !before.Known || !after.Known {
 		return 0, false
@@ -49,8 +49,8 @@ func clockJump(before, after evidence.ClockReading) (time.Duration, bool) {
 	return jump, jump.Abs() > minClockJump+before.Slack+after.Slack+elapsed.Abs()/1000
 }
 
-// withMonotonic returns a recent time with a reading of the monotonic clock, which clockJump needs. [store.Now] drops
-// that reading after the machine has slept.
+// withMonotonic returns the instant t, which must be recent, as a time.Time that has a monotonic clock reading.
+// clockJump needs that reading, but times from [store.Now] lack it after the machine has slept.
 func withMonotonic(t time.Time) time.Time {
 	now := time.Now()
 	return now.Add(t.Sub(now))
@@ -75,11 +75,13 @@ func (srv *server) lastConnect() time.Time {
 func (srv *server) refreshFacts(ctx context.Context, c *cost) error {
 	reconnected := srv.reconnected()
 	f := srv.known()
-	// A quarantined node's facts are read in each poll. If its quarantine ended unnoticed, the next restart of another
-	// node would look like a lost quorum.
+	// The facts of a node in quarantine (which grants no locks after a restart) are read in each poll. Otherwise dlock
+	// could still count the node as unavailable after its quarantine, and report a lost quorum when another node
+	// restarts.
 	hasOldMarker := f.Marker.Run != "" && f.RunID != "" && f.Marker.Run != f.RunID
 	quarantined := !f.Marker.Until.IsZero() || hasOldMarker
-	// A state that hides keys or blocks writes is polled until it ends.
+	// The facts are also read in each poll while a replica's link is down, the server is loading, or writes are paused,
+	// so that the end of that state is noticed at once.
 	isImpaired := f.Behind || f.Loading || f.Paused
 	isCurrent := !srv.settingsDue(f) && srv.Now().Sub(f.At) < infoAge && !reconnected
 	if isCurrent && !isImpaired && !quarantined {
@@ -127,8 +129,8 @@ func (srv *server) readFacts(ctx context.Context, c *cost) error {
 	}, "time")
 	ask("ROLE", func(reply any) { f.Role, f.Master, f.Behind = readRole(reply) }, "role")
 
-	// The marker is the key by which the lock core detects a restart. On a single server it is read only if a
-	// quarantine is possible, see completeFacts.
+	// The marker is the key by which package lockcore detects that a server has restarted. For Redlock nodes it is read
+	// here. For a single server, completeFacts reads it, and only if the server may be in quarantine.
 	f.Marker = (evidence.Marker{})
 	if srv.of.topology == evidence.Redlock {
 		key := lockcore.NodeKey(srv.Prefix)
@@ -235,8 +237,8 @@ func (srv *server) completeFacts(ctx context.Context, c *cost, f *evidence.Facts
 		f.Marker.Obstacle = (*evidence.Obstacle)(lockcore.ParseObstacle(obstacle))
 	}
 	if srv.mayBeQuarantinedAlone(f) {
-		// Only a running quarantine is reported. A marker from an earlier run does not show whether the next client
-		// starts one.
+		// The marker is reported only if the server's current process is still in quarantine. A marker from before the
+		// last restart does not show whether the next client will start a new quarantine.
 		m := readMarker(srv.readOwnKey(ctx, c, lockcore.SingleMarkerKey(srv.Prefix)))
 		if m.Run == f.RunID && f.Clock.Known && m.Until.After(f.Clock.Server) {
 			f.Marker = m
@@ -248,7 +250,8 @@ func (srv *server) completeFacts(ctx context.Context, c *cost, f *evidence.Facts
 	}
 }
 
-// quarantinedUptime is above the longest quarantine of a single server, and leaves its clients time to reconnect.
+// quarantinedUptime is the uptime from which a single server is assumed to be out of quarantine. It exceeds the longest
+// quarantine, with a margin for the time that clients need to reconnect after the restart.
 const quarantinedUptime = 2 * time.Minute
 
 // mayBeQuarantinedAlone reports whether a server without Redlock peers may be in quarantine, after a restart or a
@@ -261,8 +264,8 @@ func (srv *server) mayBeQuarantinedAlone(f *evidence.Facts) bool {
 	return isAlone && mayRead && !isUnused && (isYoung || f.Promoted)
 }
 
-// dateChanges sets the time of the new facts f. It compares them with the previous facts, and records when evictions,
-// flushes, clock jumps and similar events were seen.
+// dateChanges sets f.At to received. It also compares f with the previous facts, and stores in f when an eviction,
+// flush, clock jump or similar event was noticed.
 func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
 	f.At = received
 	f.Marker.Appeared = before.Marker.Appeared
@@ -272,10 +275,14 @@ func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
 	if before.Marker.Missing && f.Marker.There {
 		f.Marker.Appeared = received
 	}
-	isSibling := f.IsSiblingOf(before) // another replica has its own counters and clock
+	// The address may now lead to another replica of the same primary. That replica's counters and clock cannot be
+	// compared with the previous ones.
+	isSibling := f.IsSiblingOf(before)
 	countsEvictions := before.Evicted.Known && f.Evicted.Known && !isSibling
 	if countsEvictions && f.Evicted.Value != before.Evicted.Value && f.Evicted.Value > 0 {
-		f.EvictedAt = received // a lower count follows a reset of the statistics
+		// Any change counts: a count that has dropped but is above 0 means that keys were evicted after CONFIG
+		// RESETSTAT.
+		f.EvictedAt = received
 	}
 	countsErrors := before.OOMErrors.Known && f.OOMErrors.Known && !isSibling
 	if countsErrors && f.OOMErrors.Value > before.OOMErrors.Value {
@@ -301,9 +308,10 @@ func lacksACommand(info *redis.Cmd) bool {
 	return slices.Contains(commands, nil) || node.Classify(err) == node.Refused
 }
 
-// mayHaveLost reports whether a key has lost its value on a server that can evict keys or that counts flushes. Only a
-// fresh INFO tells an eviction or a flush from a release.
-// A newly found key needs a fresh INFO too. Otherwise a flush from before its time could later be taken for its end.
+// mayHaveLost reports whether INFO must be read again now, to tell an eviction or a flush from a release. It is true if
+// a key has disappeared or changed its value, on a server that can evict keys or that counts flushes.
+// It is also true if the scan has found a new key. With an outdated count of flushes, a flush from before the key was
+// created could later be taken for the reason why the key disappeared.
 func (srv *server) mayHaveLost(answers []store.Question, scanned bool) bool {
 	f := srv.known()
 	evicts := f.Evicted.Known && f.Eviction != "noeviction" && f.MaxMemory.Value != 0
@@ -314,8 +322,9 @@ func (srv *server) mayHaveLost(answers []store.Question, scanned bool) bool {
 	})
 }
 
-// flushedBetween reports whether a database was flushed between two readings. The server's count of FLUSHDB covers all
-// databases. It applies to this one if most of its keys are gone, or if it is the only database and has very few keys.
+// flushedBetween reports whether database db was flushed between two readings of the facts. INFO counts FLUSHDB calls
+// without saying which database they emptied. Such a call is attributed to db if db has lost most of its keys, or if db
+// had very few keys and no other database has any.
 func flushedBetween(before, after *evidence.Facts, db int) bool {
 	const fewKeys = 10
 	var keys [2]int64
@@ -337,9 +346,9 @@ func flushedBetween(before, after *evidence.Facts, db int) bool {
 	return counted && flushed
 }
 
-// mayHaveExpired reports whether a key was deleted or rewritten when its TTL was about to run out. A fresh count of
-// expired_keys then tells an expiry from a late release or renewal. That works only if no other keys have been
-// expiring.
+// mayHaveExpired reports whether a key was deleted or rewritten when its TTL was about to run out. The caller then
+// reads INFO again, where expired_keys tells an expiry from a late release or renewal. The result is false if that
+// counter has been changing anyway, since it then says nothing about this key.
 func (srv *server) mayHaveExpired(answers []store.Question) bool {
 	f := srv.known()
 	for i := 0; f.Expired.Known && i < len(answers); i++ {
@@ -357,7 +366,7 @@ func (srv *server) mayHaveExpired(answers []store.Question) bool {
 	return false
 }
 
-// failedOverSince reports whether the address was found to lead to a new primary after a time.
+// failedOverSince reports whether dlock has noticed after time t that the server's address leads to a new primary.
 func (srv *server) failedOverSince(t time.Time) bool {
 	f := srv.known()
 	return f.FailedOver && f.Replaced.After(t)
@@ -377,7 +386,7 @@ func readTime(reply any) (time.Time, bool) {
 	}
 	seconds, ok1 := readInt(parts[0])
 	micros, ok2 := readInt(parts[1])
-	// A later time is invalid, and would overflow.
+	// Times after about the year 2262 are rejected, since they overflow as int64 nanoseconds.
 	const year2262 = 9_200_000_000
 	hasSeconds := ok1 && seconds >= 0 && seconds <= year2262
 	hasMicros := ok2 && micros >= 0 && micros <= 999_999

@@ -69,7 +69,8 @@ func readErrorTotals(info, commandStats string) (totals errorTotals, known bool)
 
 // errorLog separates the errors that a server has sent to other clients from those that it has sent to dlock.
 type errorLog struct {
-	// Errors count from the reading of INFO that had runID and the totals first. own has dlock's errors since then.
+	// runID and first are the server's run ID and error totals at the first reading of INFO, from which errors are
+	// counted. own has the errors that dlock's own commands have got since that reading.
 	runID      string
 	first, own errorTotals
 }
@@ -92,7 +93,9 @@ func (e *errorLog) countOwn(cmds []redis.Cmder) {
 func (e *errorLog) update(runID string, now errorTotals) *evidence.ErrorCounts {
 	wasReset := len(e.first.byCode.beyond(now.byCode)) > 0
 	if runID != e.runID || wasReset {
-		if e.runID != "" { // dlock's first errors come after INFO in their round trip, so they are kept
+		// At the very first reading, own is not cleared. The errors in it came after INFO in the same round trip, so
+		// they are not part of now, and must still be subtracted later.
+		if e.runID != "" {
 			e.own = errorTotals{}
 		}
 		e.runID = runID
@@ -101,8 +104,8 @@ func (e *errorLog) update(runID string, now errorTotals) *evidence.ErrorCounts {
 	}
 	byCommand := now.byCommand.beyond(e.first.byCommand, e.own.byCommand)
 	byCode := now.byCode.beyond(e.first.byCode, e.own.byCode)
-	// An older server replies ERR to some commands that set up each connection. Those errors are dlock's, but countOwn
-	// does not see them.
+	// An older server replies ERR to some commands with which dlock sets up each connection, and countOwn does not see
+	// those replies. So ERR is dropped if the other error codes suffice to explain all failed commands.
 	if byCode.sum()-byCode["ERR"] >= byCommand.sum() {
 		delete(byCode, "ERR")
 	}

@@ -14,7 +14,8 @@ import (
 // maxClusterNodesBytes bounds what is parsed of a reply to CLUSTER NODES.
 const maxClusterNodesBytes = 1 << 18
 
-// clearInfo resets the facts that come only from INFO, so that none outlives a reply that lacks it.
+// clearInfo resets the facts that come only from INFO, so that a field missing from the next reply does not keep its
+// old value.
 func clearInfo(f *evidence.Facts) {
 	f.Version = ""
 	f.RunID = ""
@@ -64,7 +65,8 @@ func readInfo(f *evidence.Facts, text string) {
 		"number_of_cached_scripts": &f.CachedScripts,
 	}
 
-	// These sections have no line for a count of zero.
+	// INFO omits the line for an empty database or an error that never occurred. So if the section is present, a
+	// missing line means a count of zero.
 	f.Evictable.Known = strings.Contains(text, "# Keyspace")
 	f.OOMErrors.Known = strings.Contains(text, "# Errorstats")
 
@@ -217,9 +219,9 @@ func (l *lineage) read(name, value string) {
 }
 
 // wasReplica reports whether a primary was promoted, rather than restarted. An inherited replication ID is not enough:
-// from Redis 7 on, a primary also inherits one from its own snapshot.
-// The server must also have received data from a primary. If its statistics were reset, a backlog that starts before
-// the current ID still shows that.
+// from Redis 7 on, a primary that restarts from its own snapshot has such an ID too.
+// The server must also have received data from a primary. CONFIG RESETSTAT clears the count of those bytes, so a
+// backlog that starts before the current replication ID is accepted as proof too.
 func (l *lineage) wasReplica() bool {
 	hasOlderBacklog := 0 < l.backlog && l.backlog < l.forked
 	return l.inherited != "" && (!l.neverSynced || hasOlderBacklog)

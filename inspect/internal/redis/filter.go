@@ -14,18 +14,20 @@ import (
 
 // These limit the misses of a pass: keys that are read and turn out to be data. Locks do not count.
 const (
-	// The first missesFree misses are allowed whatever their names. After that, each family (names that differ only in
-	// IDs) is allowed missesOfFamily, so that a million sessions cannot crowd out a rare lock.
+	// The first missesFree misses are allowed whatever their names. After that, a key is read only if its family (names
+	// that differ only in IDs) has had fewer than missesOfFamily misses, so that a million sessions cannot use up the
+	// reads needed to find a rare lock.
 	missesFree, missesOfFamily = 3000, 8
 	// maxMisses is the limit for all names of one [rank].
 	maxMisses = 10_000
-	// An idle read is one of a key whose name and TTL do not suggest a lock. A pass makes idleReadsFree of them
-	// whatever the names, then idleReadsOfFamily for each family, and maxIdleReads in all.
+	// An "idle read" reads a key whose name does not suggest a lock, and whose TTL is long or missing. A pass makes the
+	// first idleReadsFree such reads whatever the names, then up to idleReadsOfFamily for each family, and at most
+	// maxIdleReads in all.
 	idleReadsFree, idleReadsOfFamily, maxIdleReads = 500, 2, 2000
 	// hitCredit is how many more misses a family is allowed for each lock found in it.
 	hitCredit = 8
-	// maxGroupReads bounds the reads of one group of keys that match no glob. It applies to a list for a person, which
-	// shows only a few keys of a group.
+	// maxGroupReads bounds the reads of one group of keys that match no glob. The filter applies it only to a one-time
+	// list that a person reads (Options.ForReader), which shows only a few keys of a group anyway.
 	maxGroupReads = 1000
 	// dataAge is how long a key that was data is not read again.
 	dataAge = time.Minute
@@ -35,17 +37,19 @@ const (
 // Package dialect classifies each key that is read.
 type keyFilter struct {
 	locks, before *store.NameSet // the locks of this pass, and those of the last pass
-	data          *store.NameSet
-	dataSince     time.Time
-	earlierData   *store.NameSet // the set data before dataSince, or nil
-	skipped       *store.NameSet // keys that were left out because of their TTL, without a read
-	forbidden     *store.NameSet // keys that are named like locks, but denied by the ACL
-	surplus       *store.NameSet // keys in data that are possible locks, but exceed the bounds of [possibleLocks]
-	// readAsFollowed has the keys that were read while their group was followed, and still were no locks. Another read
-	// would be of no use.
+	// data has the keys that were read since the time dataSince and are not locks. They are not read again until begin
+	// replaces the set, after dataAge.
+	data        *store.NameSet
+	dataSince   time.Time
+	earlierData *store.NameSet // the previous value of the field data, or nil
+	skipped     *store.NameSet // keys that were left out because of their TTL, without a read
+	forbidden   *store.NameSet // keys that are named like locks, but denied by the ACL
+	surplus     *store.NameSet // keys in data that are possible locks, but exceed the bounds of [possibleLocks]
+	// readAsFollowed has the keys that were read while their group was followed, and proved not to be locks even by the
+	// more lenient rule for such groups. They are not read again for that reason.
 	readAsFollowed *store.NameSet
-	// samples has the reads of the locks that the filter has just found. A read resets the idle time, so this first
-	// sample must be passed on.
+	// samples has the samples of the locks that the filter has just found. The filter's read may have reset a key's
+	// idle time, so attachSamples hands this sample, which has the original idle time, to the poll's own read.
 	samples map[string]evidence.Sample
 
 	// These fields are reset for each pass.
@@ -102,14 +106,19 @@ const (
 // candidate is a name that is being filtered.
 type candidate struct {
 	nameGroups
-	name          string
-	rank          rank
-	firstOfFamily bool // it is the first of its family, and counts against its wide groups
+	name string
+	rank rank
+	// firstOfFamily says that the pass has had missesFree misses, but none in this name's family. Only such a name
+	// counts towards the limits of its wide groups, see familiesPerWideGroup.
+	firstOfFamily bool
 	followed      bool // its group is followed
-	passedOver    bool // earlier passes would not have listed it, so it need not be new
+	// passedOver says that earlier passes would have left the key out. It may thus have existed for long, and must not
+	// be presumed to be newly acquired.
+	passedOver bool
 }
 
-// admit reports whether a key may be read, and if so counts it as a miss until it proves to be a lock.
+// admit reports whether the limits on misses allow reading a key. If so, it counts the key as a miss in advance.
+// filterByValue takes that back if the key proves to be a lock.
 func (s *keyFilter) admit(one *candidate, of *dialect.Libraries) bool {
 	bounded := s.missed[unhinted]+s.missed[hinted]+s.missed[calledLock] >= missesFree
 	misses := s.misses[one.family]
@@ -139,7 +148,7 @@ func (s *keyFilter) admit(one *candidate, of *dialect.Libraries) bool {
 	return true
 }
 
-// admitInGroup reports whether maxGroupReads allows the read of an admitted key.
+// admitInGroup reports whether maxGroupReads allows reading a key that [keyFilter.admit] has accepted.
 func (s *keyFilter) admitInGroup(one *candidate) bool {
 	if s.reads == nil {
 		return true
@@ -183,7 +192,9 @@ func (srv *server) filterKeys(ctx context.Context, c *cost, scan *scanState, nam
 				passedOver: passedOver,
 			})
 		case s.skipped.Has(name):
-			s.unread++ // counted here, so that a deleted key stops counting
+			// Skipped keys are counted anew in each pass, as SCAN returns them, so that a deleted key drops out of the
+			// count.
+			s.unread++
 		case s.forbidden.Has(name):
 			s.denied++
 		case !s.data.Has(name), srv.of.withoutTTL.takeDue(name, &srv.of.libraries):
@@ -195,7 +206,8 @@ func (srv *server) filterKeys(ctx context.Context, c *cost, scan *scanState, nam
 		}
 	}
 
-	// The loop repeats, since each lock that is found raises the limit of its family.
+	// Each lock that is found allows more reads in its family (hitCredit). So the names that had to wait are tried
+	// again, until a round finds no new lock.
 	for found := -1; found < len(locks); {
 		found = len(locks)
 		var admitted []candidate
@@ -323,7 +335,9 @@ func (srv *server) filterByValue(
 
 		switch {
 		case sample.Presence == evidence.Absent:
-			s.misses[one.family]-- // a key that disappears so soon may have been a lock
+			// The key has disappeared since SCAN returned it, as a released lock would. So it is no miss for its
+			// family.
+			s.misses[one.family]--
 		case unwanted && srv.hidesFromUser(&sample) && srv.of.libraries.Suggests(one.name):
 			s.forbidden.Add(one.name)
 			s.denied++
@@ -335,7 +349,9 @@ func (srv *server) filterByValue(
 			if is.Is == dialect.Perhaps && sample.Never {
 				srv.of.withoutTTL.add(one.name)
 			}
-			if mayBeRedlock && scan.others.admit(one.name) { // the same value on another node would make it a lock
+			// The key is passed on although this node alone does not show it to be a lock: if another Redlock node has
+			// the same value, it is a lock.
+			if mayBeRedlock && scan.others.admit(one.name) {
 				s.samples[one.name] = sample
 				locks = append(locks, one.name)
 			} else {
@@ -356,8 +372,8 @@ func (srv *server) filterByValue(
 	return locks, nil
 }
 
-// hidesFromUser reports whether the ACL denies a key. In a list for a person, that includes a collection which is
-// unread because the server rejects the commands for its type.
+// hidesFromUser reports whether the ACL denies a key. With Options.ForReader it is also true for a collection that
+// could not be read because the server rejects a command for its type, such as HGETALL.
 func (srv *server) hidesFromUser(s *evidence.Sample) bool {
 	isUnread := s.Presence == evidence.Present && s.Reading != nil && s.Content() == evidence.Unread
 	if isDenied(s) || !isUnread || !srv.ForReader {

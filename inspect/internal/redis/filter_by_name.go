@@ -63,8 +63,8 @@ func (srv *server) selectLocks(ctx context.Context, c *cost, s *scanState, names
 	return append(locks, filtered...), err
 }
 
-// selectEarlyLocks is selectLocks for the names from a matched pass. It does not count the names that it leaves out,
-// since the main pass gets them too.
+// selectEarlyLocks is selectLocks for the names from a [matchedPass]. It does not add to the counts of unread and
+// denied keys, since the main pass returns the same names later and would count them twice.
 func (srv *server) selectEarlyLocks(ctx context.Context, c *cost, s *scanState, names []string) ([]string, error) {
 	var locks, unexpected []string
 	for _, name := range names {
@@ -90,8 +90,8 @@ func (srv *server) selectEarlyLocks(ctx context.Context, c *cost, s *scanState, 
 	return append(locks, filtered...), err
 }
 
-// isInScope reports whether the scan is to consider a name: it matches a glob, or the scan discovers locks by such
-// names.
+// isInScope reports whether the scan is to consider a name. That is so if the name matches a glob. A scan that
+// discovers locks also considers a name that [server.discovers] accepts, or whose group is followed.
 func (srv *server) isInScope(s *scanState, name string) bool {
 	if dialect.MatchesAny(s.patterns, name) {
 		return true
@@ -99,8 +99,8 @@ func (srv *server) isInScope(s *scanState, name string) bool {
 	return s.discover && (srv.discovers(name) || srv.of.libraries.IsFollowed(name))
 }
 
-// discovers reports whether a name outside the globs is worth reading. On several independent nodes any
-// name is, since the same token on two of them shows a lock.
+// discovers reports whether a key outside the globs is worth reading. With Redlock every key is, whatever its name,
+// since the same token on two independent nodes shows that the key is a lock.
 func (srv *server) discovers(name string) bool {
 	return srv.of.topology == evidence.Redlock || srv.of.libraries.Discovers(name)
 }

@@ -10,8 +10,9 @@ import (
 // These bound the keys that one pass samples: of one form (see formOf), with the same first word, and in all.
 const samplesPerForm, samplesPerFirstWord, maxCacheSamples = 3, 30, 500
 
-// cacheSample picks a few keys under a prefix that a library uses for both its cache and its locks. Only the value
-// tells those apart. SCAN keeps its order, so each pass picks about the same keys.
+// cacheSample picks a few keys to read under a prefix that a library, such as Laravel, uses for both its cache and its
+// locks. There only the value tells a lock from a cache entry. SCAN returns names in a stable order, so each pass picks
+// about the same keys.
 type cacheSample struct {
 	byForm, byFirstWord map[uint64]int
 	total               int
@@ -42,8 +43,8 @@ func (s *cacheSample) picks(key string, of *dialect.Libraries) bool {
 }
 
 // formOf hashes the words of a name without its IDs, so that user:17 and user:18 have the same form.
-// Unlike [groupsOf], it also ignores the letters at the start of an ID. Sessions are stored under bare random IDs, and
-// would otherwise each have a form and use up the sample.
+// Unlike [groupsOf], it also ignores the letters at the start of an ID, such as Kqzw in Kqzw7x9. Otherwise each session
+// that is stored under a random ID would be a form of its own, and sessions would use up maxCacheSamples.
 func formOf(name string) (form, firstWord uint64) {
 	isSeparator := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }
 	for word := range strings.FieldsFuncSeq(name, isSeparator) {

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// scannedNames keeps some names of each family that the first pass may leave out. If their group is then found to have
-// locks, they can be read at once. That usually happens within seconds, while the next pass may take minutes.
+// scannedNames stores some of the names that the first pass may not list, a few for each family. If a name's group
+// later turns out to have locks, the key can be read at once. Such groups usually become known within seconds, while
+// the next pass may take minutes to return the name again.
 type scannedNames struct {
 	names  []string
 	counts map[uint64]int // by family and by first word
@@ -24,7 +25,7 @@ func (s *scannedNames) add(name string) {
 	const maxNames, maxOfFirstWord, maxOfFamily = 20_000, 2000, 64
 	const firstWord = 2 // an index into nameGroups.wideGroups
 	const maxLength = 256
-	// A name without a digit is the only one of its group.
+	// A name without a digit has no ID, so its group has no other key that could turn out to be a lock.
 	if len(s.names) >= maxNames || len(name) > maxLength || !strings.ContainsAny(name, "0123456789") {
 		return
 	}

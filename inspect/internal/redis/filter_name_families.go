@@ -1,8 +1,9 @@
 package redis
 
-// nameGroups has the hashes of the groups that a key name belongs to. A family is the names that
-// differ only in IDs. An ID of letters, such as a user name, looks like a word and gives each key its
-// own family. Wide groups hold such families together, wherever the ID is.
+// nameGroups has the hashes of the sets of similar names that a key's name belongs to. A family is the names that
+// differ only in IDs, such as cart:17 and cart:18. An ID of letters looks like a word, so cart:alice and cart:bob are
+// two families. A wide group is a looser set that contains both, such as all names with one colon and the first word
+// cart.
 type nameGroups struct {
 	family     uint64
 	wideGroups [len(familiesPerWideGroup)]uint64

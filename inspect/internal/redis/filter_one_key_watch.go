@@ -7,21 +7,22 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// A Watch for one key (its subject) needs other locks only to learn what is usual. Polling all of them would cost
-// memory, and fill a trace with dlock's own reads, so a scan keeps only a sample.
-// A trace still adds the locks that clients wait for, and tracking adds those that they write.
+// A Watch for one key (its subject, Options.Subject) needs other locks only to learn what is usual for similar locks.
+// Polling all of them would cost memory, and fill a trace with dlock's own reads, so a scan keeps only some of them.
+// Despite this limit, the Watch also gets the locks that a trace shows clients waiting for, and the locks that tracking
+// reports as written.
 
 const (
-	// A pass keeps maxRelated locks whose names contain the subject, and as many whose names differ from it only in
-	// IDs.
+	// A pass keeps up to maxRelated locks whose names contain the subject, and up to maxRelated locks of the subject's
+	// family (order:18, for the subject order:17).
 	maxRelated = 300
 	// Of the remaining locks, a pass keeps the first othersFree, then othersOfFamily of each family, and maxOthers in
 	// all.
 	othersFree, othersOfFamily, maxOthers = 200, 20, 500
 )
 
-// otherLocks bounds the locks that each pass finds beside [Options.Subject]. SCAN keeps its order, so the next pass
-// picks much the same ones. A nil value keeps all locks.
+// otherLocks limits how many locks other than [Options.Subject] each pass keeps. SCAN returns names in a stable order,
+// so each pass keeps about the same locks. A nil *otherLocks keeps all locks.
 type otherLocks struct {
 	subject   string
 	family    uint64
@@ -121,7 +122,8 @@ func (o *otherLocks) hasName(key string) bool {
 	return at >= 0 && (end == len(key) || key[end] < '0' || key[end] > '9')
 }
 
-// mayHaveSkipped reports whether a key may have existed although no pass has found it.
+// mayHaveSkipped reports whether these limits may have made a pass leave out a name. If so, the key may have existed
+// although no pass has listed it.
 func (o *otherLocks) mayHaveSkipped(name string) bool {
 	if o == nil || name == o.subject {
 		return false

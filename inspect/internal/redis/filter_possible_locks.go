@@ -18,12 +18,14 @@ const maxPossible, maxPossibleOfWideGroup, maxPossibleOfFamily = 50, 10, 3
 type possibleLocks struct {
 	mu   sync.Mutex
 	keys map[string]possibleLock
-	// These have the keys that a spot check had listed, and that have since disappeared. A Watch may go on reading such
-	// a key for any length of time. When it is written again, it must still count as only a possible lock.
+	// These two sets have the keys that a spot check had listed, and that have since disappeared. A Watch may go on
+	// polling such a key, and must still treat it as only a possible lock when it is written again. When dropped has
+	// maxDropped keys, it replaces droppedEarlier and starts empty.
 	dropped, droppedEarlier map[string]bool
 }
 
-// maxDropped is more than the number of ended keys that a Watch keeps reading.
+// maxDropped bounds possibleLocks.dropped. It exceeds the number of disappeared keys that a Watch keeps polling, so
+// that none of those keys is forgotten.
 const maxDropped = 1000
 
 type possibleLock struct {
@@ -34,7 +36,8 @@ type possibleLock struct {
 
 func (l possibleLock) isSampled() bool { return l.class != notSampled }
 
-// mayListPossible reports whether a possible lock outside the globs is listed if the bounds allow it.
+// mayListPossible reports whether a possible lock outside the globs qualifies for a row: a person reads the list, and
+// the key is a readable string without a TTL whose name suggests a lock. [possibleLocks.admit] then checks the limits.
 func (srv *server) mayListPossible(name string, s *evidence.Sample) bool {
 	if !srv.ForReader || s.Presence != evidence.Present || !s.Never || isDenied(s) {
 		return false
@@ -70,7 +73,9 @@ func (l *possibleLocks) add(foundBy *server, one *candidate, class sampledClass)
 }
 
 func (l *possibleLocks) hasRoomFor(added possibleLock) bool {
-	ofSearch := 0 // spot checks have their own total, so as not to crowd out names with a lock word
+	// maxPossible applies separately to the keys from spot checks and to the keys with a lock word, so that the former
+	// cannot displace the latter. ofSearch counts the keys of the same kind as added.
+	ofSearch := 0
 	ofFamily := 0
 	ofWideGroup := 0
 	for _, other := range l.keys {
@@ -119,8 +124,8 @@ func (l *possibleLocks) dropSampled() {
 	maps.DeleteFunc(l.keys, func(_ string, one possibleLock) bool { return one.class == sampledPossible })
 }
 
-// lists reports whether a key has a row as a possible lock. For a key from a spot check it stays true between two
-// holds, so that the row remains as a lock's would.
+// lists reports whether a key has a row as a possible lock. For a key that a spot check has found, it stays true after
+// the key disappears, so that the row remains between a release and the next acquisition, as a lock's row does.
 func (l *possibleLocks) lists(key string) bool { return l.has(key) || l.isSampled(key) }
 
 // isSampled reports whether a spot check has listed a key, now or recently. It implements [dialect.Libraries.Sampled].

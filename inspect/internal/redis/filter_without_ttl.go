@@ -6,8 +6,9 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// keysWithoutTTL remembers the possible locks without a TTL that a search has left out. Later holds in the same group
-// may show that they are locks. They must not then be taken for newly acquired ones.
+// keysWithoutTTL remembers the possible locks without a TTL that a search has read but not listed. Such a key is listed
+// later if other keys of its group turn out to be locks. This record then shows that the key existed before, so that it
+// is not reported as newly acquired.
 // It is safe for concurrent use.
 type keysWithoutTTL struct {
 	mu sync.Mutex

@@ -18,12 +18,13 @@ import (
 const (
 	// chunk is how many keys are read in one round trip.
 	chunk = 500
-	// Up to maxDetailedKeys keys, each poll also reads idle times and companions.
+	// A poll of at most maxDetailedKeys keys also reads idle times and companions. A larger poll does so only for about
+	// that many of its keys.
 	maxDetailedKeys = 2000
-	// Up to fewKeys keys, each poll reads the idle times of all keys.
+	// A poll of at most fewKeys keys reads the idle time of each key, even without a sign of waiters.
 	fewKeys = 200
-	// A lock with blockingTTL left may block clients for long. Among more than maxDetailedKeys keys, the idle time of
-	// such a lock is read in one of checkOneIn polls.
+	// A lock whose TTL is at least blockingTTL may block clients for long. Even in a poll of more than maxDetailedKeys
+	// keys, its idle time is therefore read to detect waiters, but only once in checkOneIn polls on average.
 	blockingTTL, checkOneIn = time.Minute, 16
 	// forbiddenAge is how long a denied key is not retried. Each attempt adds to the server's ACL log.
 	forbiddenAge = 30 * time.Second
@@ -46,14 +47,16 @@ type question struct {
 	lastTouch      time.Time // the last access, according to the idle time
 	read           bool      // the value is to be read
 	idleIsOptional bool      // the idle time is kept only if it shows an access, see idleSinceOwnRead
-	hasItsTurn     bool      // no user is looking at the lock, and this poll checks it for waiters
-	untyped        bool      // the key is not known to be a string, so TYPE is to be sent
-	typeChanged    bool
+	// hasItsTurn says that no user is looking at the lock, and that this is one of the occasional polls that check the
+	// lock for waiters.
+	hasItsTurn  bool
+	untyped     bool // the key is not known to be a string, so TYPE is to be sent
+	typeChanged bool
 	// collection is "hash", "set", "zset", "list" or "". length and bytes are its size, -1 if unknown.
 	collection    string
 	length, bytes int64
 	extras        extraQueries
-	idleIsRecent  bool  // the previous idle time is recent enough
+	idleIsRecent  bool  // the idle time was not queried, since Before has a recent enough value
 	plain         bool  // no idle time is wanted
 	once          bool  // see sampleOptions
 	early         bool  // the value is read in the same round trip as the TTL
@@ -76,7 +79,7 @@ type firstCommands struct {
 	pttl  *redis.IntCmd
 	idle  *redis.Cmd // a typed command would fail the whole pipeline on a reply of another type
 	value *redis.StringCmd
-	later *redis.Cmd // the value in a round trip of its own
+	later *redis.Cmd // the same GETRANGE as value, for use in a later round trip
 }
 
 // about prepares the commands for another key.
@@ -95,20 +98,21 @@ func (c *firstCommands) about(key string) {
 
 // sampleOptions select what [server.sample] reads.
 type sampleOptions struct {
-	// keys is the total number of keys, if they are read in turns and these are only some.
+	// keys is the total number of keys that a Watch polls, if this call gets only a part of them. The larger it is, the
+	// less often unchanged values are read again.
 	keys int
 	// quiet leaves out the companions and idle times that a poll can do without.
 	quiet bool
 	// plain reads only the TTLs and values of new keys, in one round trip.
 	plain bool
-	// early reads the values of new keys in the first round trip as plain does, but with idle times.
+	// early reads the values of new keys in the same round trip as their TTLs. Unlike plain, it reads idle times too.
 	early bool
 	// once is for a caller that does not poll, and so sees only a key's last sample. A second read of a key must then
 	// query the idle time again, since the first read may have reset it.
 	once bool
 	// collection, unless empty, is the type that all keys are known to have, which saves two round trips.
 	collection string
-	// unchanged, if not nil, answers for the keys that need no read.
+	// unchanged, if not nil, fills in the samples of the keys that are known to be unchanged, which are then not read.
 	unchanged *unchangedKeys
 }
 
@@ -147,7 +151,9 @@ func (srv *server) sampleChunk(
 	now := srv.Now()
 	for ; done < len(about) && len(questions) < chunk; done++ {
 		a := &about[done]
-		// A redirect that could not be followed is not a denial: it ends with the migration.
+		// A key that the ACL has denied is not tried again for forbiddenAge. A key whose MOVED or ASK could not be
+		// followed is marked Forbidden too, but is tried again at once, since that error ends with the slot's
+		// migration.
 		redirected := a.Before.Reading != nil && a.Before.Reading.Elsewhere
 		wasDenied := a.Known && a.Before.Presence == evidence.Forbidden && !redirected
 		if wasDenied && now.Sub(a.Before.Sent()) < forbiddenAge {
@@ -319,8 +325,8 @@ func (q *question) planIdleTime(detailed bool, shuffle uint32) bool {
 	isAmongFew := detailed && q.keys <= fewKeys && !q.waitsForItsTurn()
 	mayHaveWaiters := (detailed || mayBlock) && q.Before.Active()
 	inEachPoll := isAmongFew || mayHaveWaiters || q.once
-	// Among many keys, a few of each poll are checked for waiters. They are drawn at random, since a fixed order could
-	// keep missing a key that is itself read only every few polls.
+	// If there are too many keys for all idle times, each poll reads the idle times of a few, to detect waiters. The
+	// keys are drawn at random: a fixed rotation could always pick a key in just those polls that do not read it.
 	isDrawn := q.hasItsTurn || (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
 	isCheckedAtRandom := !detailed && mayBlock && !inEachPoll
 	q.idleIsOptional = isCheckedAtRandom && isDrawn
@@ -343,8 +349,8 @@ func (srv *server) plan(questions []*question, plain bool) {
 	}
 }
 
-// clampTTL shortens a TTL above maxTTL by whole years, so that it still counts down. With a constant TTL the expiry
-// would move with each read, as it does with a renewal.
+// clampTTL converts a TTL in milliseconds, and shortens a TTL above maxTTL by whole years, so that it still counts
+// down. If it were simply cut to maxTTL, the computed expiry would move forward with each read and look like a renewal.
 func clampTTL(ms int64) time.Duration {
 	const year = int64(365 * 24 * time.Hour / time.Millisecond)
 	excess := max(ms, 0) - maxTTL.Milliseconds()
@@ -396,7 +402,8 @@ func (srv *server) followRedirects(ctx context.Context, c *cost, questions []*qu
 		about := make([]store.Question, len(moved))
 		for n, q := range moved {
 			a := *q.Question
-			// The key's absence on the first server does not show since when this one has it.
+			// A previous sample that says "absent" is dropped. It came from the first server, and the key may have
+			// existed on the redirect's target at that time.
 			a.Sample = evidence.Sample{}
 			a.Known = a.Known && a.Before.Presence != evidence.Absent
 			about[n] = a

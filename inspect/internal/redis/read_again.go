@@ -52,18 +52,18 @@ func (srv *server) decideRead(q *question) {
 }
 
 const (
-	// A read that is not urgent waits until the key has been idle for quietTime. It may also follow another client's
-	// access at once, if the key was idle for quietBeforeAccess at the last poll.
-	// Both times exceed the pauses of a waiter that polls.
+	// A read that is not urgent waits until the key has been idle for quietTime. It may also happen right after another
+	// client's access, if the key had been idle for quietBeforeAccess at the last poll. Both times are longer than the
+	// pauses between a waiting client's retries, so that dlock's reads do not look like such a client.
 	quietTime, quietBeforeAccess = 4 * time.Second, 3 * time.Second
 	// For youngHold after an acquisition, no read is postponed. A new holder is likely to be replaced soon, and that
 	// must not be noticed late.
 	youngHold = 30 * time.Second
 )
 
-// postponesRead reports whether a read that is not urgent must wait. A read may reset the idle time, so the reads of
-// several dlock processes could look like a polling waiter. Each process therefore reads only after a quiet time, or
-// right after the access that ends one.
+// postponesRead reports whether a read that is not urgent must wait. A read may reset the idle time, so frequent reads
+// by several dlock processes could look like a client that keeps retrying the lock. Each process therefore reads only
+// when the key has been idle for quietTime, or right after the first access that follows such an idle period.
 func postponesRead(q *question) bool {
 	if q.idle == nil && q.waitsForItsTurn() {
 		return true
@@ -90,11 +90,12 @@ func untouchedFor(s *evidence.Sample) time.Duration {
 	return min(s.Sent().Sub(s.ReadAt()), s.Sent().Sub(s.TouchedAt()))
 }
 
-// waitsForItsTurn reports whether this poll needs only the TTL of a lock. That is so for a lock that no user is looking
-// at, between the polls that check it for waiters.
+// waitsForItsTurn reports whether this poll needs only the TTL of a lock. That is so if no user is looking at the lock,
+// a new holder would show in its TTL, and this poll does not check it for waiters.
 func (q *question) waitsForItsTurn() bool { return q.hasRareIdleTimes() && !q.hasItsTurn }
 
-// hasRareIdleTimes reports whether a key's idle time is read only in its turn, or after an access.
+// hasRareIdleTimes reports whether a key's idle time is not read in each poll, but only in the polls with hasItsTurn,
+// or after an access was seen.
 func (q *question) hasRareIdleTimes() bool {
 	return q.Background && q.Known && expiryShowsNewHolder(&q.Before)
 }
@@ -116,17 +117,18 @@ func mayBeRewritten(q *question) bool {
 	return !b.ExpectsRead(q.lastTouch) || sinceRead >= blindRereadInterval
 }
 
-// idleSinceOwnRead reports whether an optional idle time shows no access since dlock's previous read. The caller drops
-// such an idle time, which adds nothing to the TTL. Keeping it would change the sample in this poll and again in the
-// next, and each change has the lock classified again.
+// idleSinceOwnRead reports whether an idle time that was read only to detect waiters shows no access since dlock's own
+// previous read. The caller then drops the idle time, since it tells nothing new. Keeping it would make this sample
+// differ from both the previous and the next sample, and each difference makes the Watch classify the lock again.
 func (q *question) idleSinceOwnRead() bool {
 	return q.idleIsOptional && evidence.SameValue(q.Before, q.Sample) && !evidence.TouchedBetween(q.Before, q.lastTouch)
 }
 
-// succeed carries the history of the previous sample over to the new one.
-// A caller that does not poll is the exception if the expiry has changed: it gets the idle time as the server reported
-// it. The idle time does not show a write right after dlock's read, and such a caller never sees the change of the
-// expiry.
+// succeed carries the history of the previous sample, such as the idle time from before dlock's first read, over to the
+// new sample.
+// The exception is a caller that does not poll (q.once), when the key's expiry has changed between the two samples. The
+// key was then written, perhaps so soon after dlock's read that the idle time cannot show it. The caller sees only the
+// last sample, so that sample keeps the idle time that the server has just reported.
 func (q *question) succeed() {
 	reported := q.Sample
 	q.Sample = reported.Succeeds(q.Before)
@@ -165,12 +167,14 @@ const (
 	// blindRereadInterval is the longest interval for a key without a TTL or an idle time, where only a read shows
 	// a new value.
 	blindRereadInterval = 5 * time.Second
-	// maxRereadInterval applies to other keys, whose idle time misses only changes right after a read.
+	// maxRereadInterval is the longest interval for a key with both a TTL and an idle time. It can be long, since the
+	// idle time shows every write except a write right after dlock's own read.
 	maxRereadInterval = time.Minute
 )
 
-// rereadIsDue reports whether to read a value again although nothing shows a change. Showing a wrong holder is worse
-// than a reset idle time. The interval grows with the number of keys, which bounds the load.
+// rereadIsDue reports whether to read a value again although nothing shows a change. Such a read may reset the idle
+// time, but without it dlock could go on showing a former holder. The interval grows with the number of keys, which
+// bounds the load.
 func rereadIsDue(before, s evidence.Sample, key string, keys int) bool {
 	if before.Content() == evidence.Unread {
 		return false
@@ -187,8 +191,9 @@ func rereadIsDue(before, s evidence.Sample, key string, keys int) bool {
 // Keys that hold the same integer below sharedIntegers share one object in the server.
 const sharedIntegers = 10_000
 
-// ownsIdleTime reports whether an idle time is the key's own. Keys with the same small integer share one object, whose
-// idle time can be as old as the server. A value that could not be read may be such an integer.
+// ownsIdleTime reports whether a sample's idle time really belongs to its key. Keys whose value is the same small
+// integer share one object in the server, and OBJECT IDLETIME reports that object's idle time. The result is also false
+// for a string that could not be read, since it may be such an integer.
 func ownsIdleTime(s *evidence.Sample) bool {
 	if s.Presence != evidence.Present {
 		return false
@@ -208,8 +213,9 @@ func ownsIdleTime(s *evidence.Sample) bool {
 	return !isSmallInteger || strconv.Itoa(n) != e.Value
 }
 
-// dropFrozenIdleTimes removes the idle times that were read during a save. The server records no access then, so a key
-// that was just renewed may look idle for minutes. A key that was not written keeps the idle time from before the save.
+// dropFrozenIdleTimes removes the idle times that were read during a background save. The server does not update idle
+// times then, so a key that was just renewed may look idle for minutes. A key whose value and expiry are unchanged gets
+// its previous idle time back, if that was read before notSavingAt.
 func dropFrozenIdleTimes(answers []store.Question, notSavingAt time.Time) {
 	for n := range answers {
 		s := &answers[n].Sample

@@ -138,7 +138,8 @@ func (srv *server) queryItemsOf(ctx context.Context, c *cost, questions []*quest
 		var args []any
 		switch {
 		case how.bounded && srv.allowed(how.whole) && q.collection == "zset":
-			// The highest scores: the items that expire last, or were renewed last.
+			// This reads the members with the highest scores. Scores are usually times, so these members expire or were
+			// renewed last.
 			args = []any{how.whole, q.Key, -most - 1, -1, "withscores"}
 		case how.bounded && srv.allowed(how.whole):
 			args = []any{how.whole, q.Key, 0, most}
@@ -302,8 +303,8 @@ func (srv *server) queryMember(ctx context.Context, b *batch, q *question) *redi
 	return b.ask(ctx, command, q.Key, srv.Member)
 }
 
-// withMember adds the member to the items of a partly read collection, if the reply shows that it
-// exists. After an error the items are unchanged.
+// withMember returns the items of a partly read collection. It adds Options.Member to them if the reply to query, the
+// command from [server.queryMember], shows that the collection has that member. After an error the items are unchanged.
 func (srv *server) withMember(e dialect.Entry, query *redis.Cmd) []dialect.Item {
 	reply, err := query.Result()
 	if err != nil && !nilReply(err) {

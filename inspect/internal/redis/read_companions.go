@@ -69,7 +69,8 @@ func (srv *server) checkCompanions(
 			switch e := srv.readTypeOrValue(asked[i]); {
 			case e.Type == "none":
 			case !one.Place.Confirms(e):
-				// An empty value may also mean a deleted key, which shows when it is read as a lock.
+				// The key is not a companion, so it is read as a lock. That includes a deleted key, for which GETRANGE
+				// returns "". The later read then finds it missing.
 				locks = append(locks, one.Key)
 			default:
 				one.Type = e.Type
@@ -108,8 +109,8 @@ func (srv *server) readTypeOrValue(asked *redis.Cmd) dialect.Entry {
 // companionCacheAge is how long a confirmed companion is not checked again.
 const companionCacheAge = 5 * time.Minute
 
-// companionCache has the keys that were confirmed to be companions. It expires as a whole. Concurrent calls of add
-// during the expiry may lose a key, which is then checked again.
+// companionCache has the keys that were confirmed to be companions. The whole set is discarded after companionCacheAge.
+// Concurrent calls of add at that moment may lose a key, which only causes that key to be checked again.
 type companionCache struct{ current atomic.Pointer[datedNames] }
 
 type datedNames struct {

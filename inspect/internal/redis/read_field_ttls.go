@@ -70,7 +70,8 @@ func (r *rawReader) readFieldExpiries(ctx context.Context) {
 	if clock.Known {
 		now = clock.Server.Add(now.Sub(clock.Ours))
 	}
-	reply, _ := r.try(ctx, args...) // the field can be released without HPTTL
+	// An error is ignored, since the release of a field does not need its expiry.
+	reply, _ := r.try(ctx, args...)
 	ttls, _ := reply.([]any)
 	for i := range min(len(ttls), len(entries)) {
 		ms, isNumber := ttls[i].(int64)

@@ -21,7 +21,7 @@ type extraQueries struct {
 	answers []*answer
 }
 
-// answer is one such query with its reply. Several locks may share one.
+// answer is one of the [extraQueries] with its reply. Several locks may share an answer to a PUBSUB query.
 type answer struct {
 	words   []string
 	command string     // the command's name in server.refused
@@ -109,7 +109,8 @@ func (srv *server) applyExtras(q *question) {
 	if len(q.extras.answers) == 0 || about != q.Sample.Reading {
 		return
 	}
-	// If the library is still ambiguous, earlier replies to these queries have added nothing to the reading.
+	// hasNoExtras says that the reading contains nothing from earlier replies to these queries. Either it was just
+	// decoded, or its library is still ambiguous, which shows that earlier replies have added nothing.
 	hasNoExtras := q.decoded || q.read && about.Ambiguous()
 	if hasNoExtras && len(q.extras.answers) == 1 && q.extras.answers[0].noSubscribers() {
 		return // a plain lock without waiters, whose reading needs no update
@@ -132,7 +133,8 @@ func (srv *server) applyExtras(q *question) {
 		}
 	}
 
-	// The entry is decoded again, since earlier replies may be outdated. The old result is shared, and must not change.
+	// The value is decoded afresh, since the old result may include outdated replies. Other samples share the old
+	// reading, so a change goes into a copy.
 	by := about.Recognised().Dialect
 	decoded, ok := by.Recognise(about.Entry())
 	if !ok {

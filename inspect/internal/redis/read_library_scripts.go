@@ -21,11 +21,12 @@ const scriptsAge = 10 * time.Minute
 // scripts records which libraries' scripts a server has cached.
 type scripts struct {
 	asked time.Time
-	ran   func(library string) bool // nil: nothing is known
+	ran   func(library string) bool // whether the server has a script of that library; nil if that is unknown
 }
 
-// queryScripts narrows down the library of ambiguous locks by the scripts that the server has cached.
-// One command covers all of them; it reads no data and loads no script.
+// queryScripts handles the locks whose value fits the formats of several libraries. It narrows the candidates down by
+// which libraries' Lua scripts the server has cached. One SCRIPT EXISTS serves all locks; it reads no data and loads no
+// script.
 func (srv *server) queryScripts(ctx context.Context, c *cost, questions []*question) error {
 	isAmbiguous := func(q *question) bool {
 		return q.Sample.Presence == evidence.Present && q.Sample.Reading.Ambiguous()
@@ -56,7 +57,9 @@ func (srv *server) queryScripts(ctx context.Context, c *cost, questions []*quest
 		return nil
 	}
 
-	var unchanged *evidence.Recognition // most locks share one, which is checked only once
+	// Locks with the same format usually point to the same Recognition. unchanged is the last Recognition that the
+	// cached scripts could not narrow down, so that further locks with that Recognition are skipped.
+	var unchanged *evidence.Recognition
 	for _, q := range questions {
 		r := q.Sample.Reading
 		if q.Sample.Presence != evidence.Present || r.Recognised() == unchanged || !r.Ambiguous() {
@@ -98,7 +101,9 @@ func (srv *server) narrow(d dialect.Decoded) dialect.Decoded {
 func (srv *server) Scripting(ctx context.Context) evidence.Scripting {
 	b := srv.batch()
 	c := cost{}
-	// Neither command is valid, so nothing runs. The server first checks that a command exists and is permitted.
+	// This tests whether EVAL and EVALSHA work, without running a script: -1 is an invalid number of keys. The server
+	// checks that a command exists and is permitted before it checks the arguments, so the error tells which is the
+	// case.
 	cmds := []interface{ Err() error }{b.ask(ctx, "eval", "", -1), b.ask(ctx, "evalsha", node.UnknownScript, -1)}
 	if _, _, err := srv.send(ctx, &c, b); err != nil {
 		return evidence.ScriptsRun
@@ -121,8 +126,8 @@ func (srv *server) Scripting(ctx context.Context) evidence.Scripting {
 	return srv.needsScripts(ctx, &c)
 }
 
-// needsScripts decides whether it is a problem that the user may not run scripts. It is a problem if the user may write
-// lock keys by other commands.
+// needsScripts decides whether it matters that the ACL denies scripts to the user. It does not matter for a user who
+// may not run SET either, and so cannot take locks anyway.
 func (srv *server) needsScripts(ctx context.Context, c *cost) evidence.Scripting {
 	ask := func(args ...any) (string, error) {
 		b := srv.batch()

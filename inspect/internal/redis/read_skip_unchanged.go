@@ -29,9 +29,11 @@ type unchangedKeys struct {
 	// written has the names that tracking has reported after the time lastDrained.
 	written     map[string]struct{}
 	lastDrained time.Time
-	// pass is the time span of a pass that began and ended within this poll and skipped no name. It is nil without one.
+	// pass is the time span of a pass that began and ended within this poll and left no key unread. It is nil if there
+	// was no such pass.
 	pass *evidence.Trip
-	// redirected is when a key was last read on another server, whose writes this one does not report.
+	// redirected is when a key was last read on another server after MOVED or ASK. Tracking on this server misses
+	// writes there, so it proves nothing about a sample from before that time.
 	redirected time.Time
 }
 
@@ -63,7 +65,8 @@ func (u *unchangedKeys) answer(a *store.Question) bool {
 	if u == nil || !a.Known || a.Fresh {
 		return false
 	}
-	// A missing key of a migrating slot is created on another server, which only a read finds out.
+	// In a cluster, a missing key whose slot is migrating would be created on the destination server. This server's
+	// scan would not show that, so there the key is read unless the caller has marked it as Settled.
 	staysMissing := a.Ended && (a.Settled || u.server.of.topology != evidence.Cluster)
 	switch {
 	case (a.Settled || staysMissing) && u.isUnwritten(a):
@@ -79,7 +82,8 @@ func (u *unchangedKeys) answer(a *store.Question) bool {
 // isUnwritten reports whether tracking shows that no client has written a key since its last sample.
 func (u *unchangedKeys) isUnwritten(a *store.Question) bool {
 	_, written := u.written[a.Key]
-	// An older sample may predate a write that was reported to an earlier poll.
+	// The sample must be from the last poll. u.written has only the writes since then, and so cannot prove that an
+	// older sample is current.
 	isOfLastPoll := !u.lastDrained.IsZero() && !a.Before.Received().Before(u.lastDrained)
 	if written || !isOfLastPoll {
 		return false
@@ -109,9 +113,9 @@ func (u *unchangedKeys) passWouldFind(key string) bool {
 	return dialect.MatchesAny(s.patterns, key) || s.discover && srv.discovers(key)
 }
 
-// absentUntil returns the last time at which a new key is known to have been absent. The key was missing when a pass
-// began, at the time passed. If tracking covers it, it was still missing at the last poll, which would otherwise have
-// read it. u may be nil.
+// absentUntil returns the last time at which a newly found key is known to have been absent. That is at least passed,
+// the start of a pass that did not find the key. It is the time of the last poll if tracking has covered the key since
+// passed and has reported it only now. u may be nil.
 func (u *unchangedKeys) absentUntil(key string, passed time.Time) time.Time {
 	if u == nil || !u.lastDrained.After(passed) || !u.covers(key, passed) {
 		return passed
@@ -122,8 +126,8 @@ func (u *unchangedKeys) absentUntil(key string, passed time.Time) time.Time {
 	return u.lastDrained
 }
 
-// advanced returns a sample as it would be if its reply had arrived at a later time. The round trip keeps its
-// length, so that the expiry stays exactly as certain as it was.
+// advanced returns a copy of an unchanged key's sample, as if its reply had arrived at the time to. Both ends of the
+// round trip move by the same amount, so that the expiry and its margin of error stay the same.
 func advanced(s evidence.Sample, to time.Time) evidence.Sample {
 	if s.Presence != evidence.Present {
 		return evidence.Sample{Asked: &evidence.Trip{Sent: to, Received: to}}.Succeeds(s)

@@ -263,7 +263,8 @@ type replySize struct {
 	last int // replies in the last round trip
 }
 
-// batchSize is how many values to read at once, given the size of recent ones. GET starts with one.
+// batchSize is how many values to read in one round trip, given the size of recent values. A reply to GET can have any
+// size, so the batches of GET start with a single value, and at most double each time.
 func (srv *server) batchSize(command string) int {
 	srv.mu.Lock()
 	defer srv.mu.Unlock()

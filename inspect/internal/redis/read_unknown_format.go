@@ -144,7 +144,8 @@ func (r *rawReader) read(ctx context.Context, known dialect.Entry) {
 	}
 }
 
-// fitting returns most, or fewer if that many entries of average size would exceed MaxRawBytes.
+// fitting returns how many entries to request: the argument most, or fewer if that many entries of average size would
+// exceed MaxRawBytes.
 func (r *rawReader) fitting(most int64) int64 {
 	return min(most, dialect.MaxRawBytes/max(1, r.bytes/r.raw.Length))
 }
@@ -292,7 +293,7 @@ func (r *rawReader) searchLockWord(ctx context.Context) {
 		for _, i := range items {
 			bytes += len(i.Name) + len(i.Value)
 		}
-		// The glob matches block:1 too.
+		// The MATCH pattern also matches names such as block:1, which are dropped here.
 		items = slices.DeleteFunc(items, func(i dialect.Item) bool { return !dialect.SaysLock(i.Name) })
 		for _, i := range items[:min(len(items), dialect.MaxItems)] {
 			r.add(i.Name, i.Value)
@@ -303,7 +304,7 @@ func (r *rawReader) searchLockWord(ctx context.Context) {
 		if cursor == 0 || hasEnough || r.Now().Sub(began) > rawSearchTime {
 			break
 		}
-		// As in a scan of the keys, other clients get at least half of the server's time.
+		// The pause is as long as the server worked on this page, so that other clients get at least half of its time.
 		if store.Sleep(ctx, r.cost.since(before, 0).Server) != nil {
 			break
 		}

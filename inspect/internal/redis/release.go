@@ -21,7 +21,7 @@ func (srv *server) scripter(ctx context.Context) redis.Scripter {
 	switch {
 	case srv.of.topology == evidence.Cluster:
 		return srv.of.nodes[0].Client() // follows the slot if it has moved
-	case ctx.Done() == nil: // only a caller that cannot be canceled may share a round trip
+	case ctx.Done() == nil: // a shared round trip uses one caller's ctx, whose cancellation would fail all
 		return pipelinedScripts{srv.node.Client(), srv}
 	}
 	return srv.node.Client()
@@ -62,7 +62,8 @@ func (srv *server) reachesPrimary(ctx context.Context) bool {
 }
 
 // pipelinedScripts is a client for one server whose concurrent EVALSHA commands share a round trip. No command waits
-// for an earlier round trip, since a release may compare a TTL that a delay would outdate.
+// for an earlier round trip to end: a release script may compare the key's TTL with an expected value, which a delay
+// would make out of date.
 type pipelinedScripts struct {
 	redis.Scripter // embedding the whole client would compile 1,200 method wrappers
 	server         *server
@@ -94,7 +95,9 @@ func sendOnce(ctx context.Context, client redis.UniversalClient, cmds []*redis.C
 	_, err := pipe.Exec(ctx)
 	for _, cmd := range cmds {
 		if cmd.Err() == nil && cmd.Val() == nil {
-			cmd.SetErr(err) // the server rejected the connection, which go-redis reports only once
+			// go-redis returns an error of the connection's setup only from Exec, so it is copied to each command
+			// without a reply.
+			cmd.SetErr(err)
 		}
 	}
 }

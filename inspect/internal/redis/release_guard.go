@@ -117,8 +117,8 @@ type transaction struct {
 	aborted error
 }
 
-// EvalSha fails with NOSCRIPT without sending anything, so that the caller sends the script's text. A real NOSCRIPT
-// would come with EXEC, which ends the WATCH.
+// For the first script, EvalSha fails with NOSCRIPT without sending anything, so that the caller falls back to Eval.
+// The server would report a missing script only in the reply to EXEC, and by then the WATCH would have ended.
 func (t *transaction) EvalSha(ctx context.Context, sha1 string, keys []string, args ...any) *redis.Cmd {
 	if t.ended {
 		return t.Scripter.EvalSha(ctx, sha1, keys, args...)

@@ -15,7 +15,8 @@ const (
 	// A poll takes no more pages from its background reader once it has maxFound locks to read. On a slow link the
 	// limit is maxFoundOnSlowLink.
 	maxFound, maxFoundOnSlowLink = 50_000, 2000
-	// readCost bounds the server time of one small read. The rest of its round trip is a delay elsewhere.
+	// readCost is the most server time that one small read is assumed to take. Any further time in its round trip is
+	// attributed to the network or this machine.
 	readCost = 10 * time.Microsecond
 )
 
@@ -35,7 +36,9 @@ func (srv *server) search(
 	}
 
 	s.sightings = slices.DeleteFunc(s.sightings, func(one evidence.Sighting) bool {
-		return s.isLeftToStream(one.Key) || s.isLeftToStream(one.Of) // a companion without its lock would seem orphaned
+		// If a lock is left to the Stream, its companions are dropped too. Otherwise they would be reported as having
+		// no lock.
+		return s.isLeftToStream(one.Key) || s.isLeftToStream(one.Of)
 	})
 	locks, companions, err := srv.splitCompanions(ctx, c, s.sightings)
 	if err != nil {
@@ -145,9 +148,11 @@ func (srv *server) fetchPages(ctx context.Context, c *cost, s *scanState, limit 
 		s.survey.recordPattern(s.pattern)
 		request := s.pacer.request(&s.pass)
 
-		// A page without TIME is charged its round trip minus the poll's shortest one. If the shortest were itself a
-		// page, the work that all pages have in common would go uncharged, so a ping goes first.
-		// The second page gets a ping too, since a poll's first round trip may have to connect or wake an idle server.
+		// Without TIME, the server's time for a page is estimated as its round trip minus the poll's shortest round
+		// trip. If that shortest trip were itself a SCAN, the estimate would be near zero, so a ping is sent before the
+		// first page.
+		// The second page gets a ping too, since the first ping may be slow from connecting or from waking an idle
+		// server.
 		needsRTT := !request.timed && c.answered && s.budget < 1
 		if needsRTT && n < 2 {
 			before := srv.Now()
@@ -156,7 +161,7 @@ func (srv *server) fetchPages(ctx context.Context, c *cost, s *scanState, limit 
 			}
 			start = start.Add(srv.Now().Sub(before))
 		}
-		stalls.Take() // earlier stalls of this process do not belong to the page
+		stalls.Take() // resets the meter, so that only pauses of this process during this page count
 		if err := srv.fetchPage(ctx, c, s, request, stalls); err != nil {
 			return err
 		}
@@ -225,8 +230,9 @@ func (srv *server) fetchPage(ctx context.Context, c *cost, s *scanState, request
 	return nil
 }
 
-// networkTime is the time of a round trip in which the server does no work. A timed page has no ping before it, and so
-// uses the shortest round trip of all polls.
+// networkTime is the duration of a round trip in which the server does no work. Usually that is the shortest round trip
+// of this poll. No ping precedes a SCAN that is sent between two TIME commands (request.timed), so for such a SCAN it
+// is the shortest round trip of all polls.
 func (srv *server) networkTime(c *cost, request pageRequest) time.Duration {
 	if request.timed {
 		return srv.shortestRTT()

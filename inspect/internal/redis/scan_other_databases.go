@@ -115,7 +115,7 @@ func (srv *server) Locate(ctx context.Context, keys []string) (found []evidence.
 type databaseCounter struct {
 	mu     sync.Mutex
 	node   *node.Node      // nil before the first scan
-	done   <-chan struct{} // node is closed when this channel is
+	done   <-chan struct{} // the Done channel of the context whose end closes node
 	scans  map[int]*databaseScan
 	retry  time.Time     // when to try again after a failure
 	denied bool          // the server has rejected a command; a refresh clears this

@@ -16,18 +16,18 @@ const (
 	// Up to a round trip of maxUntimed, the time of a reply shows the server's work well enough. Beyond that, jitter
 	// and the transfer hide the work, so SCAN is sent between two TIME commands.
 	maxUntimed = 2 * time.Millisecond
-	// A page (one SCAN) blocks the server, and should take at most 10 ms. pageTime is lower, since it is compared with
-	// the fastest of the recent pages.
+	// A page (one SCAN) blocks the server, and should take at most 10 ms. pageTime is the target for sizing pages. It
+	// is below 10 ms, since the size is computed from the fastest recent page, and a typical page is slower.
 	pageTime = 8 * time.Millisecond
 	// These bound the COUNT of a page, and how much larger it is than the one before.
 	minPageKeys, maxPageKeys, pageGrowth = 100, 25_000, 5
-	// These are the sizes of a page's reply on a slow link, which the pages of all nodes share with the reads of locks.
-	// While a user waits, all nodes together get urgentPageBytes. Otherwise a page has backgroundPageBytes.
-	// Pages shrink if their transfer takes longer than maxTransfer.
+	// These bound the bytes of a page's reply on a slow link, so that pages do not delay the reads of locks for long.
+	// While a user waits for the scan, the pages of all nodes together may have urgentPageBytes. Otherwise each page
+	// may have backgroundPageBytes. Pages also shrink if their transfer takes longer than maxTransfer.
 	urgentPageBytes, backgroundPageBytes = 128 << 10, 32 << 10
 	maxTransfer                          = 250 * time.Millisecond
-	// Among more than largeKeyspace keys, the first pass of a Watch has pages of at least firstPages times the usual
-	// size. By default that is 2,000 keys, or about 2 ms of the server's time.
+	// In a database of more than largeKeyspace keys, the first pass of a Watch multiplies the usual COUNT by
+	// firstPages. By default that gives 2,000 keys per page, or about 2 ms of the server's time.
 	largeKeyspace, firstPages = 100_000, 4
 	// singleScanShare is the share of the server's time for a scan that is not repeated.
 	singleScanShare = 0.5
@@ -136,7 +136,9 @@ func (p *pacer) request(of *pass) pageRequest {
 func (p *pacer) size(last *recentPages) int64 {
 	perKey := last.costPerKey()
 	count := min(int64(p.timePerPage()/perKey), pageGrowth*last.count, maxPageKeys)
-	count = max(count, p.count) // without timing, a delay on the link looks like a slow server
+	// The usual COUNT is a lower bound here: for a page without TIME, a network delay looks like a slow server, and
+	// would shrink the pages needlessly.
+	count = max(count, p.count)
 	count = min(count, last.count*p.bytesPerPage(last)/max(1, last.bytes))
 	count = max(count, p.server.ScanCount)
 	if last.timed {
@@ -173,8 +175,9 @@ func (p *pacer) link() link {
 	return p.meter.link(p.server.shortestRTT())
 }
 
-// charge counts server time against the share, and returns how long this work must wait so that earlier work stays
-// within the share. A negative time corrects an earlier estimate.
+// charge accounts for work that takes the given time on the server, by postponing p.free so that the scan stays within
+// its share of the server's time. It returns how long after began this work must wait because of earlier work. A
+// negative server time corrects an earlier estimate that was too high.
 func (p *pacer) charge(server time.Duration, began time.Time) (wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -202,7 +205,7 @@ func (p *pacer) slowDown(one *page) {
 		p.saturated = one.cpu.isSaturatedSince(p.cpu)
 		p.cpu = one.cpu
 	}
-	// A large reply is late by its own transfer.
+	// The time that a slow link needs to transfer the reply does not count as a delay.
 	excess := late - usualJitter - time.Duration(one.bytes)*slowLinkPerByte
 	if excess <= 0 {
 		return
@@ -270,8 +273,8 @@ func (srv *server) allowanceOf(s *scanState, f *store.Find) allowance {
 	return a
 }
 
-// account charges the server time of a page that a poll has fetched, and of the reads that filtered its names. stalled
-// is how long this process did not run, which is not charged.
+// account adds up the server time of a page that a poll has fetched, and of the reads that filtered its names, and
+// charges it to the scan. stalled is how long this process was paused meanwhile, which does not count as server time.
 func (s *scanState) account(one *page, reads, stalled time.Duration, sent time.Time) {
 	used := one.server + reads
 	if !one.timed {
@@ -286,8 +289,9 @@ func (s *scanState) account(one *page, reads, stalled time.Duration, sent time.T
 	}
 }
 
-// isPaced reports whether pages are charged to the pacer. A Watch needs that only while a background reader runs, since
-// each poll has its own time limit.
+// isPaced reports whether the server time of pages is charged to the pacer, which delays later pages. In a Watch that
+// is needed only while a [pageReader] runs in the background, since each poll has its own time limit. A one-time scan
+// is paced once it has used shortScan, unless it is unthrottled.
 func (s *scanState) isPaced() bool {
 	if s.isRepeated {
 		isReading := func(m *matchedPass) bool { return m.reader.isRunning() }
@@ -326,7 +330,9 @@ func fetchPaced(ctx context.Context, from *server, pace *pacer, of *pass) (*page
 	if err != nil {
 		return nil, err
 	}
-	if stalled == 0 { // the transfer goes on during a stall, so the link would seem faster
+	// After a pause of this process, the page is not used to measure the link. The pause is subtracted from the round
+	// trip although data kept arriving during it, so the link would seem too fast.
+	if stalled == 0 {
 		pace.measure(one)
 	}
 	pace.charge(one.server-expected, reserved)

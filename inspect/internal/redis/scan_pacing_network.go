@@ -6,15 +6,16 @@ import "time"
 // so that no threshold separates near servers from far ones.
 
 const (
-	// A link is assumed to deliver bytesPerTrip in each round trip, as a new TCP connection does. No link is assumed to
-	// need more than slowLinkPerByte for a byte. The sizes of pages and batches in this package are for such a slow
-	// link.
+	// A link is assumed to deliver bytesPerTrip in each round trip, as a new TCP connection does. The slowest link that
+	// is assumed, called a slow link in this package, takes slowLinkPerByte for each byte (1 MB/s). The constants for
+	// the sizes of pages and batches suit a slow link, and [link.scale] raises them for a faster link.
 	bytesPerTrip, slowLinkPerByte = 10_000, time.Microsecond
 	// bytesPerName is the usual size of a key's name in a reply.
 	bytesPerName = 40
 	// The transfer of fewer than measurableBytes is hidden by jitter.
 	measurableBytes = 8 << 10
-	// A measurement needs measurablePages pages. With fewer, a busy machine may have delayed even the fastest.
+	// The measured speed of a link is that of its fastest page, and is used only after measurablePages pages. With
+	// fewer, a busy machine may have delayed all of them.
 	measurablePages = 4
 )
 
@@ -29,7 +30,8 @@ func assumedLink(rtt time.Duration) link {
 
 func (l link) transferTime(bytes int64) time.Duration { return time.Duration(bytes) * l.perByte }
 
-// scale converts an amount that suits a slow link to the one that takes as long on this link.
+// scale converts a number of bytes or names that suits a slow link to the larger number that this link transfers in the
+// same time.
 func (l link) scale(amount int64) int64 { return amount * int64(slowLinkPerByte) / int64(l.perByte) }
 
 // linkMeter finds out from the pages of a scan that a link is slower than its round trip suggests.

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// A pass over up to smallKeyspace keys takes a server only milliseconds. On a busy machine, its measured time is mostly
-// that of other processes. A slow measurement therefore delays the next pass only if all passes of the last busyMoment
-// were slow.
+// A pass over up to smallKeyspace keys takes a server only milliseconds. On a busy machine, its measured duration is
+// mostly time spent waiting for other processes. The pause before the next pass is therefore computed from the fastest
+// pass within the last busyMoment.
 const (
 	smallKeyspace = 10_000
 	busyMoment    = 10 * time.Second
@@ -27,7 +27,8 @@ func (r *recentPasses) charge(last timedPass, keys int64) time.Duration {
 	if keys <= 0 || keys > smallKeyspace {
 		return last.spent
 	}
-	if *r == nil { // a slow first pass is compared with an estimate
+	// The list starts with an estimated pass, so that one slow first measurement does not delay the second pass.
+	if *r == nil {
 		expected := max(pageFloor, time.Duration(keys)*scanCost)
 		*r = recentPasses{{last.started, expected}}
 	}

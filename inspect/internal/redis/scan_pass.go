@@ -7,8 +7,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// pass is one iteration of SCAN over a database. The cursor does not depend on the pattern, so a pass may change
-// its pattern, and a copy of a pass may go on with another one.
+// pass is one iteration of SCAN over a database. A SCAN cursor stays valid with any MATCH pattern, so a pass may change
+// its pattern midway, and a copy of a pass may continue with a different pattern.
 type pass struct {
 	pattern string
 	cursor  uint64
@@ -45,8 +45,8 @@ func (p *pass) advance(one *page) {
 	}
 }
 
-// percent estimates the progress of a running pass. keys is the size of the database; if that is unknown (0), so is the
-// result.
+// percent estimates the progress of a running pass. keys is the size of the database. If keys is 0, which means
+// unknown, the result is 0.
 func (p *pass) percent(keys int64) int {
 	if keys == 0 {
 		return 0

@@ -12,24 +12,28 @@ import (
 const (
 	// No matched pass is started if the main pass will end within soon, which is well within a run of dlock why.
 	soon = 8 * time.Second
-	// A [survey] only produces a hint, so its cost is bounded. It may lengthen a scan to surveyTime, or by surveyDelay.
-	// In a Watch it may fetch surveyNames names over a slow link.
+	// A [survey] only produces a hint, so its cost is bounded. It fetches all names only if the whole scan then takes
+	// at most surveyTime, or at most surveyDelay longer than without the survey. In a Watch it may instead fetch as
+	// many names as take the time of surveyNames names on a slow link.
 	surveyTime, surveyDelay, surveyNames = 4 * time.Second, 2 * time.Second, 50_000
-	// surveyEvery is how often a Watch counts the locks that do not match.
+	// surveyEvery is how often a Watch counts the locks that match no glob.
 	surveyEvery = time.Minute
 )
 
-// isMuchFaster leaves a margin for the error of an estimate.
+// isMuchFaster reports whether the first duration is under two thirds of the second. The margin allows for the error of
+// estimates.
 func isMuchFaster(one, other time.Duration) bool { return one < other/3*2 }
 
-// needsAllNames reports whether the scan must fetch all names, because no narrower pattern matches all keys that it is
-// to find. A search with a survey may use the survey's pattern instead, since it then reports that names were left out.
+// needsAllNames reports whether SCAN must use the pattern *, because no narrower pattern matches all keys that the scan
+// is to find. A scan that discovers locks needs all names too, unless it runs a survey. mainPattern may then narrow the
+// pattern to save time, and the survey reports that names were left out.
 func (srv *server) needsAllNames(s *scanState) bool {
 	reportsAll := srv.Scanned != nil && !srv.NamesOnly
 	return s.discover && !s.survey.running || reportsAll || s.covering == allNames
 }
 
-// expectedKeys is the size of the database. If the server does not report it, a long pass is assumed to go on.
+// expectedKeys is the size of the database. If the server does not report it, it is assumed to be ten times the number
+// of keys that the pass has visited so far.
 func (srv *server) expectedKeys(of *pass) int64 {
 	const assumedFactor = 10
 	if keys := srv.keyCount(); keys > 0 {
@@ -38,7 +42,8 @@ func (srv *server) expectedKeys(of *pass) int64 {
 	return assumedFactor * of.visited
 }
 
-// mainPattern returns the pattern for the next page of the main pass. It only narrows during a pass.
+// mainPattern returns the MATCH pattern for the next page of the main pass. During a pass, the pattern may become
+// narrower but not wider.
 func (srv *server) mainPattern(s *scanState) string {
 	switch {
 	case srv.needsAllNames(s):
@@ -82,8 +87,8 @@ func countingPattern(l link, globs []string, anyName bool, keys int64) string {
 	return allNames
 }
 
-// readsAhead reports whether the main pass goes on between polls. Only a long first pass does, since a user waits for
-// it.
+// readsAhead reports whether a [pageReader] is to continue the main pass between polls. That is so only for a first
+// pass that would take many polls, since a user waits for its result.
 func (srv *server) readsAhead(s *scanState) bool {
 	const worthAConnection = 5000 // the fewest remaining keys that justify a second connection on a slow link
 	keys := srv.expectedKeys(&s.pass)
@@ -91,8 +96,9 @@ func (srv *server) readsAhead(s *scanState) bool {
 	return s.Passes == 0 && takesManyPolls
 }
 
-// matchedPatterns returns the patterns that may run ahead of a pass over all names. The globs have a pass of their
-// own, since the server tests a prefix twice as fast as it searches for a word.
+// matchedPatterns returns a MATCH pattern for each [matchedPass]: one that covers the globs, and lockNames if locks
+// outside the globs are wanted. The two are kept apart, since the server tests a prefix such as lock:* twice as fast as
+// it searches each name for a word.
 func matchedPatterns(s *scanState) (patterns []string) {
 	globs := slices.DeleteFunc(slices.Clone(s.patterns), func(glob string) bool { return glob == allNames })
 	if covering := coveringPattern(globs); covering != allNames {
@@ -104,9 +110,9 @@ func matchedPatterns(s *scanState) (patterns []string) {
 	return patterns
 }
 
-// suspendsMainPass reports whether the main pass pauses, so that the matched passes have the network to themselves. It
-// does not pause if a matched pass has failed or matches too many names, since nothing else would find that pass's
-// locks.
+// suspendsMainPass reports whether the main pass pauses, so that the passes in s.matched have the network to
+// themselves. The main pass does not pause if one of those passes has failed or has given up after maxMatchedNames
+// names, since only the main pass can then find the remaining locks.
 func (s *scanState) suspendsMainPass() bool {
 	if !s.wantsOnlyLocks || len(s.matched) == 0 || s.pages == 0 {
 		return false
@@ -139,8 +145,8 @@ func (srv *server) isWorthMatching(s *scanState, pattern string) bool {
 		return false
 	}
 
-	// All passes use one share of the server's time. A main pass that the link slows down leaves more of it to the
-	// others.
+	// All passes divide one share of the server's time among them, so the estimate for the matched pass is lengthened
+	// by what the main pass uses. shareInUse is below 1 if the network, rather than the share, limits the main pass.
 	shareInUse := float64(main.byShare) / float64(max(1, main.total()))
 	matched := s.pacer.estimate(pattern, keysLeft)
 	matched.byShare += time.Duration(float64(matched.byShare) * shareInUse * float64(len(s.matched)))

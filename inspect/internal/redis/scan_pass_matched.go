@@ -12,16 +12,18 @@ import (
 // A matched pass ends after maxMatchedNames names, since its pattern then leaves out too little to save time.
 const maxMatchedNames = 20_000
 
-// matchedPass is a SCAN with a MATCH pattern, which runs ahead of a slow main pass over all names. It finds locks
-// sooner. Once it has ended, any lock that matches the globs and that it has not found is known to be new.
+// matchedPass is an extra SCAN with a MATCH pattern, which runs alongside a slow main pass over all names. Its replies
+// are small, so it finds locks sooner. Once it has ended, a lock that matches the globs and that it has not returned is
+// known to have been acquired after coversFrom.
 type matchedPass struct {
 	pass
 	reader   pageReader
 	names    int  // how many names this pass has returned
-	complete bool // some pass has reached its end
+	complete bool // this pass has reached its end at least once
 	nextDue  time.Time
-	// coversFrom is the time since which a key must have existed to be found for certain. It is the start of this pass,
-	// or that of the main pass if this one began at the main pass's cursor.
+	// A key that has existed since coversFrom is certain to be found. It is the start time of this pass. If this pass
+	// began at the main pass's cursor instead of 0, it is the start time of the main pass, which covered the earlier
+	// keys.
 	coversFrom time.Time
 }
 
@@ -30,7 +32,8 @@ func (srv *server) startReaders(ctx context.Context, s *scanState, f *store.Find
 	if !s.running || s.pages == 0 {
 		return
 	}
-	if s.IsPreview { // the rest of the poll fetches pages faster than a paced reader would
+	// After a preview, the same poll resumes the scan itself, which is faster than a background reader with its pauses.
+	if s.IsPreview {
 		return
 	}
 	job := readerJob{pacer: s.pacer, runID: s.origin.runID, maxIdle: 2*f.Interval + drainGrace}
@@ -52,7 +55,9 @@ func (m *matchedPass) begin(s *scanState, now time.Time) {
 	m.start(now)
 	m.names = 0
 	m.coversFrom = now
-	if !m.complete { // the main pass has just seen the names before its cursor
+	// A matched pass that has never finished starts at the main pass's cursor instead of 0, since the main pass has
+	// already returned the names before that cursor.
+	if !m.complete {
 		m.cursor = s.cursor
 		m.visited = s.visited
 		m.coversFrom = s.started
@@ -64,7 +69,8 @@ func (m *matchedPass) stop() {
 	m.running = false
 }
 
-// stopReaders stops the background readers of the main pass and of all matched passes.
+// stopReaders stops all background SCANs: the [pageReader] of the main pass, and that of each extra pass with a MATCH
+// pattern in s.matched. Pages that were fetched but not yet processed are dropped.
 func (s *scanState) stopReaders() {
 	s.reader.stop()
 	for _, m := range s.matched {
@@ -94,7 +100,7 @@ func (srv *server) takeMatched(ctx context.Context, c *cost, s *scanState) (foun
 		if !m.running {
 			s.recordMatchedPass(m)
 			m.complete = true
-			// The passes share the budget for repeated scans.
+			// Each matched pass may use an equal part of s.budget, the share of the server's time for repeated scans.
 			m.nextDue = m.started.Add(time.Duration(float64(m.spent) * float64(len(s.matched)) / s.budget))
 		} else if m.names >= maxMatchedNames {
 			m.stop()
@@ -103,7 +109,8 @@ func (srv *server) takeMatched(ctx context.Context, c *cost, s *scanState) (foun
 	return found, nil
 }
 
-// recordMatchedPass updates MatchBegan after a matched pass has ended, if its pattern covers all globs.
+// recordMatchedPass is called when m has ended. If m's pattern matches everything that the globs match, it advances
+// MatchBegan, the time since which a matching key must have existed to have been found for certain.
 func (s *scanState) recordMatchedPass(m *matchedPass) {
 	coversGlobs := m.pattern != lockNames || areLockNames(s.patterns)
 	if coversGlobs && m.coversFrom.After(s.MatchBegan) {

@@ -2,13 +2,15 @@ package redis
 
 import "dlock/inspect/evidence"
 
-// Reading a lock takes far longer than finding its name, so a first poll among very many locks takes seconds. A
-// preview stops that poll's scan early, and the user sees its locks while the others are being read.
+// Reading a lock takes far longer than finding its name, so a first poll among very many locks takes seconds. For a
+// preview, that poll stops its scan early and reports the locks found so far. The user sees those while the remaining
+// locks are being read.
 
 const (
 	// previewLocks is the least number of locks in a preview. They fill a screen, and are enough for an estimate.
 	previewLocks = 100
-	// manyLocks is the number of locks above which a preview's round trips delay the whole list by under a tenth.
+	// A preview is made only if more than manyLocks locks are expected. Its extra round trips then delay the complete
+	// list by less than a tenth.
 	manyLocks = 30_000
 )
 

@@ -16,9 +16,9 @@ const (
 	firstReaderPause, maxReaderPause = time.Second, time.Minute
 )
 
-// pageReader fetches the pages of a pass between polls, on a connection of its own. It works on a copy of the pass, and
-// only the poll advances the original. The reader can therefore stop at any time without losing a name, and it stops on
-// any error.
+// pageReader fetches the pages of a pass in the background between polls, on a connection of its own. It advances a
+// copy of the pass. The original advances only when a poll processes the pages, so any page that is dropped is fetched
+// again. The reader can therefore stop at any time without losing a name, and it stops on any error.
 type pageReader struct {
 	pages   chan *page // nil while it is not running
 	cancel  context.CancelFunc
@@ -113,8 +113,8 @@ func (j readerJob) read(ctx context.Context, at pass, pages chan<- *page) {
 	}
 }
 
-// withOwnConnection returns a second value for the same server, whose commands do not queue behind those of polls. The
-// caller closes its node.
+// withOwnConnection returns a second [server] value for the same Redis server, with a separate connection, so that its
+// commands do not queue behind those of polls. The caller must close the node of the result.
 func (srv *server) withOwnConnection() (*server, error) {
 	n, err := srv.node.Duplicate()
 	if err != nil {

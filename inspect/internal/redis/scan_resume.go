@@ -14,7 +14,8 @@ type cursorOrigin struct {
 	hadOutage   bool
 }
 
-// undelivered is what the last poll has found. If that poll fails later on, the next one reports it again.
+// undelivered has the names that the last poll's scan has found. If that poll fails after its scan, the next poll
+// reports them again, since the cursor has already moved past them.
 type undelivered struct {
 	names      []string
 	companions []evidence.Sighting
@@ -34,7 +35,8 @@ func (srv *server) resume(ctx context.Context, c *cost, s *scanState, f *store.F
 	return err
 }
 
-// isSameServer reports whether the cursor is valid, as far as is known. That costs a round trip after a new connection.
+// isSameServer reports whether the server is still the process that the scan's cursor is from. It assumes so if the run
+// ID is unknown. If a new connection was opened since the last check, it reads INFO to compare the run IDs.
 func (srv *server) isSameServer(ctx context.Context, c *cost, s *scanState) (bool, error) {
 	connections := srv.node.Connections()
 	if s.origin.runID == "" || connections == s.origin.connections {
@@ -47,10 +49,10 @@ func (srv *server) isSameServer(ctx context.Context, c *cost, s *scanState) (boo
 	return srv.known().RunID == s.origin.runID, nil
 }
 
-// recordOrigin records which server process a pass's cursor is from. It is called after the first page of a pass that
-// has more. The facts that it may read also serve to size the pages.
+// recordOrigin records which server process a pass's cursor is from. It is called after the first page, unless that
+// page has ended the pass. If it has to read the server's facts, they also help to size the following pages.
 func (srv *server) recordOrigin(ctx context.Context, c *cost, s *scanState) error {
-	if s.shared { // a feed watches for restarts itself, also between passes
+	if s.shared { // the scan belongs to a Stream, whose feed detects restarts itself
 		return nil
 	}
 	s.origin.connections = srv.node.Connections()

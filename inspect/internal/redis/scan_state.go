@@ -20,8 +20,8 @@ type scanState struct {
 	matched []*matchedPass
 	// wantsOnlyLocks is [Options.OnlyLockNames] for this poll, during the first pass.
 	wantsOnlyLocks bool
-	// leavesMatches says that too many names match the patterns. The search leaves those to a Stream, and goes on only
-	// for the locks with other names.
+	// leavesMatches says that more than giveUp names match the patterns. This search then skips the matching names,
+	// which the caller reads with a Stream, and goes on only to find locks with other names.
 	leavesMatches bool
 
 	pacer    *pacer
@@ -37,7 +37,7 @@ type scanState struct {
 type scanScope struct {
 	exact       []string // full key names, which are read in each pass without a scan
 	patterns    []string
-	covering    string // one pattern for all of them
+	covering    string // one MATCH pattern that covers all globs in patterns
 	discover    bool   // see store.Find
 	giveUp      int    // see store.Find
 	isRepeated  bool   // the scan belongs to a Watch, and each poll limits its time
@@ -55,9 +55,9 @@ type passSchedule struct {
 
 // passNames is what a scan keeps of the names that it gets.
 type passNames struct {
-	seen        *store.NameSet // the locks of this pass, or of all nodes if it is shared
-	spare       *store.NameSet // the emptied set of the last pass, for reuse
-	shared      bool
+	seen        *store.NameSet      // the locks of this pass, or of all nodes if it is shared
+	spare       *store.NameSet      // the emptied set of the last pass, for reuse
+	shared      bool                // the scan belongs to a Stream, whose nodes all use the same set seen
 	found       []string            // a reused buffer for the result of scan
 	sightings   []evidence.Sighting // possible companions that have not been checked yet
 	undelivered undelivered
@@ -141,21 +141,22 @@ func (s *scanState) due(now time.Time, background bool) bool {
 	return s.running || !now.Before(next)
 }
 
-// isOnlyACheck reports whether the next pass can only confirm what is known. That is so if tracking has reported each
-// write under the patterns since the last pass began.
+// isOnlyACheck reports whether the next pass cannot find a new lock. That is so if tracking has reported each write to
+// a key that matches the patterns, without a gap since the last pass began.
 func (s *scanState) isOnlyACheck() bool {
 	isGapless := s.Untracked == "" && !s.Tracked.IsZero() && !s.Tracked.After(s.Began)
 	return isGapless && namesAll(s.patterns)
 }
 
-// namesAll reports whether each key that matches the globs is read when it is written. That is not so for a glob
-// such as *.
+// namesAll reports whether every glob says where locks are, as lock:* does, so that a matching key is read as soon as
+// tracking reports a write. It is false if a glob begins and ends with *, such as * or *lock*.
 func namesAll(globs []string) bool {
 	return !slices.ContainsFunc(globs, func(glob string) bool { return !dialect.Names(glob) })
 }
 
-// givesUp reports whether the search ends because it has found more names than Find.GiveUp. A search that has already
-// read locks goes on, since a second search would find their idle times reset.
+// givesUp reports whether the search ends because it has found more names than Find.GiveUp, so that the caller starts
+// over with a Stream. A search that has already read some locks goes on instead: its reads may have reset their idle
+// times, and the Stream would then show wrong ages.
 func (s *scanState) givesUp(found []string) bool {
 	return !s.discover && s.exceeds(found) && len(s.filter.samples) == 0
 }
@@ -222,15 +223,16 @@ func (s *scanState) finish(keys int64) {
 
 	spent := s.lastPasses.charge(timedPass{s.started, s.spent}, keys)
 	if s.pages == 1 {
-		// A pass of one page is one measurement, and a late reply must not delay the next pass for long. So the faster
-		// of the last two passes counts. A server that is really slow is slow in both.
+		// A pass of one page is a single measurement, and one late reply must not delay the next pass for long. So the
+		// pause is computed from the faster of the last two passes. A server that is really slow is slow in both.
 		spent = max(pageFloor, min(spent, s.lastSpent))
 	}
 	s.lastSpent = s.spent
 	s.Every = time.Duration(float64(spent) / s.budget)
 	s.nextDue = s.started.Add(s.Every)
 	if s.origin.hadOutage {
-		s.nextDue = time.Time{} // the next pass is due at once, since tracking has missed the outage
+		// Tracking has missed the writes during the outage, so the next pass is due at once to find those keys.
+		s.nextDue = time.Time{}
 	}
 }
 
@@ -263,6 +265,6 @@ func (s *scanState) abandon() {
 
 // Found returns the locks that the last request has found, also if it was canceled.
 func (s *scanState) Found() []string {
-	// Find.Sort may have removed names from the buffer, which leaves empty ones.
+	// Find.Sort may have removed names from s.found in place, which leaves empty strings at its end.
 	return slices.DeleteFunc(slices.Clone(s.found), func(name string) bool { return name == "" })
 }

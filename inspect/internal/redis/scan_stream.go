@@ -61,7 +61,8 @@ func newFeed(srv *server, find store.Find, seen *store.NameSet) *feed {
 	f.scan.survey.wanted = find.Survey
 	f.scan.unthrottled = find.Budget >= 1
 	if f.scan.unthrottled && int64(f.most) >= 2*srv.ScanCount {
-		// The pages are larger and so fewer, since each one queues behind the reads of earlier batches.
+		// COUNT is doubled to halve the number of SCANs, since each SCAN has to wait behind the reads of earlier
+		// batches.
 		f.scan.pacer.count *= 2
 	}
 	return f
@@ -122,8 +123,8 @@ func (f *feed) runUnthrottled(ctx context.Context) {
 	}
 }
 
-// End stops the feed of an unreachable node, and returns the names that it has found but not delivered. The feeds of
-// other nodes skip those names, so the caller must read them.
+// End stops the feed of an unreachable node, and returns the names that it has found but not delivered. Those names are
+// already in the shared set of seen names, so no other node's feed will deliver them, and the caller must read them.
 func (f *feed) End() []string {
 	f.ending.Store(true)
 	var names []string
@@ -202,7 +203,8 @@ func (f *feed) ask(ctx context.Context, r *report) {
 	}
 }
 
-// Next returns the next batch. One that has waited long for a slow consumer is read again.
+// Next returns the next batch. If its keys were read more than store.StaleAfter ago, because the consumer is slow, they
+// are read again first.
 func (f *feed) Next(ctx context.Context) store.Report {
 	r, ok := <-f.batches
 	if !ok {

@@ -11,9 +11,9 @@ type survey struct {
 	// These fields are reset for each pass.
 	running         bool
 	narrowed        bool // a page had a MATCH pattern, so some names were not seen
-	givenUp         bool // that pattern also hid names that contain the word lock
-	inside, outside int
-	others          int // the names that match no glob but look like locks
+	givenUp         bool // a page had a pattern other than * and lockNames, which hid even names with "lock"
+	inside, outside int  // how many names the scan has considered, and how many it has left out
+	others          int  // the names that match no glob but look like locks
 }
 
 func (s *survey) begin(now time.Time) {

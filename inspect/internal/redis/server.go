@@ -21,8 +21,8 @@ import (
 // server is the [store.Server] for one Redis server. It sends the scans, reads and releases, and remembers what
 // they showed about the server, such as its round-trip time and the commands that it rejects.
 //
-// Its name and node are fixed once it is in use. When another server becomes the primary, the [deployment] makes a new
-// value. Concurrent requests share one value, and mu guards the fields below it.
+// Its name and node are fixed once it is in use. When another server becomes the primary, the [deployment] creates a
+// new server value. Concurrent requests share a server value, and mu guards the fields declared after mu.
 type server struct {
 	others atomic.Pointer[otherLocks] // the limit on other locks in a Watch for one key, or nil
 
@@ -33,8 +33,8 @@ type server struct {
 	companions companionCache // keys that were recently confirmed to be companions
 	// broken is why the node has no server yet, nil if it has one.
 	broken error
-	// unreached is the error of a lookup that failed just before the first request. That request returns it at once,
-	// instead of waiting for the same timeout.
+	// unreached is the error of a failed attempt to reach the server just before the first request, see
+	// [endpoint.LookUp]. The first request returns this error at once, instead of waiting for a second timeout.
 	unreached atomic.Pointer[error]
 	// redirected marks a server that a MOVED or ASK reply has named. From there, only an ASK is followed further.
 	// asking marks the target of an ASK, whose commands must each follow an ASKING.
@@ -66,7 +66,7 @@ type cost struct {
 	commands int
 	trips    int
 	wire     time.Duration
-	rtt      evidence.Maybe[time.Duration] // the shortest
+	rtt      evidence.Maybe[time.Duration] // the shortest round trip so far
 
 	awaitsReconnect bool // see [server.awaitReconnect]
 }
@@ -108,7 +108,8 @@ func (srv *server) resetRejections() {
 	srv.mu.Lock()
 	defer srv.mu.Unlock()
 	srv.refused = nil
-	// The old facts stay for comparison, and all are read again.
+	// The old facts are kept, so that the next facts can be compared with them. Clearing these times makes the settings
+	// and the cached scripts be queried again.
 	srv.facts.SetAt = time.Time{}
 	srv.scripts.asked = time.Time{}
 }
@@ -120,7 +121,8 @@ func (srv *server) denied() (all, removed []string) {
 	for _, command := range slices.Sorted(maps.Keys(srv.refused)) {
 		if !strings.Contains(srv.refused[command], unknownCommand) {
 			all = append(all, command)
-		} else if command != "HPTTL" { // without HPTTL no field expires, so nothing is missed
+			// A missing HPTTL is not reported. Such a server has no TTLs on hash fields, so dlock misses nothing.
+		} else if command != "HPTTL" {
 			all = append(all, command)
 			removed = append(removed, command)
 		}
@@ -227,7 +229,9 @@ func (srv *server) send(ctx context.Context, c *cost, b *batch) (sent, received 
 	}
 	rtt := c.rtt
 	resend := func() {
-		c.rtt = rtt // a failed attempt is no round trip: a tunnel that is down fails faster
+		// The failed attempt must not count as the shortest round trip: through a tunnel that is down, it fails faster
+		// than any real reply arrives.
+		c.rtt = rtt
 		for _, cmd := range b.cmds {
 			cmd.SetErr(nil)
 		}
@@ -248,8 +252,8 @@ func (srv *server) send(ctx context.Context, c *cost, b *batch) (sent, received 
 	return sent, received, err
 }
 
-// mayBeOneConnection reports whether a failure may concern only one connection. CLIENT KILL and
-// proxies close connections of a running server.
+// mayBeOneConnection reports whether a failure may have hit just one connection while the server is fine, so that a
+// retry can succeed. CLIENT KILL and proxies close connections of a running server.
 func mayBeOneConnection(f *evidence.Failure) bool {
 	return f.Cause == evidence.TimedOut || f.Cause == evidence.Unreachable && !f.Unsent
 }
@@ -351,7 +355,8 @@ func failure(err error) error {
 	return f
 }
 
-// since returns what a request has spent on a number of keys. before is a copy of c from before their reads.
+// since returns the time that a request has spent on reading the given number of keys. before is a copy of c from
+// before those reads.
 func (c *cost) since(before cost, keys int) store.Spending {
 	trips := c.trips - before.trips
 	wire := c.wire - before.wire

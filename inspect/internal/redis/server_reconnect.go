@@ -12,9 +12,9 @@ import (
 // few seconds to come back, and such a scan has no later poll that could continue it.
 const reconnectFor, reconnectPause = 5 * time.Second, 250 * time.Millisecond
 
-// awaitReconnect reports whether a batch that has failed is to be sent again, and pauses before that. There is no retry
-// if the server hangs or has never replied. Nor is there one if its run ID is unknown, since a restart would then go
-// unnoticed.
+// awaitReconnect reports whether a batch that has failed is to be sent again, and if so first sleeps for
+// reconnectPause. It returns false if the server hangs or has never replied. It also returns false if the server's run
+// ID is unknown, since a restart during the outage would then go unnoticed.
 func (srv *server) awaitReconnect(ctx context.Context, c *cost, err error) bool {
 	if !c.awaitsReconnect || !c.answered {
 		return false
@@ -25,8 +25,8 @@ func (srv *server) awaitReconnect(ctx context.Context, c *cost, err error) bool 
 	return srv.outageLength() < reconnectFor && store.Sleep(ctx, reconnectPause) == nil
 }
 
-// outageLength returns how long the server has been unreachable. It counts from its first call after the last reply, so
-// that all requests together wait only once.
+// outageLength returns how long the server has been unreachable, counted from the first call of outageLength since the
+// server's last reply. All requests thus share one wait of reconnectFor, instead of each waiting that long.
 func (srv *server) outageLength() time.Duration {
 	srv.mu.Lock()
 	defer srv.mu.Unlock()

@@ -32,7 +32,8 @@ type report struct {
 }
 
 func (srv *server) Look(ctx context.Context, q store.Request) store.Report {
-	isFirstPoll := q.Find != nil && !q.Answered && !q.Retry // a command exits if its first poll fails
+	// The first poll waits for a lost connection to come back, since a dlock command exits if its first poll fails.
+	isFirstPoll := q.Find != nil && !q.Answered && !q.Retry
 	r := report{cost: cost{answered: q.Answered, awaitsReconnect: q.Once || isFirstPoll}}
 	r.Err = srv.poll(ctx, q, &r)
 	return srv.finish(&r)
@@ -45,7 +46,8 @@ func (srv *server) finish(r *report) store.Report {
 	}
 	r.Facts = srv.known()
 	r.Unlisted = srv.refusal("SCAN")
-	if r.Facts.Saving { // checked here, since the first request reads the facts after the keys
+	// This is checked only now, since the first request learns of a background save after it has read the keys.
+	if r.Facts.Saving {
 		dropFrozenIdleTimes(r.Answers, r.Facts.NotSavingAt)
 	}
 	srv.reportUnlisted(r)
@@ -129,12 +131,16 @@ func (srv *server) find(ctx context.Context, q store.Request, r *report) error {
 	s := srv.scanFor(f)
 	var lost undelivered
 	if f.Anew {
-		s.Began = f.Last.Began // the caller does not count a pass that has ended in a failed poll
+		// The previous poll has failed. If a pass ended in it, the caller never got that pass's result, so Began is set
+		// back to the start of the last pass that the caller knows.
+		s.Began = f.Last.Began
 		if err := srv.resume(ctx, &r.cost, s, f); err != nil {
 			return err
 		}
 		lost.names = s.undelivered.names
-		if s.running { // companions are not read again, so they are kept only if the server is the same
+		// The names from the failed poll are read again, but its companions are reported unchecked. So they are kept
+		// only if the pass could be resumed, which shows that the server has not restarted.
+		if s.running {
 			lost.companions = s.undelivered.companions
 		}
 	}
@@ -192,18 +198,18 @@ func without(found, others []store.Question) []store.Question {
 }
 
 // presumeAbsent gives each key that this node has never read a previous sample, which says that the key was absent when
-// the last complete scan began. That holds because SCAN returns every key that exists throughout. Until the first scan
-// is complete, a matched pass shows the same for the names that it matches.
+// the last complete pass began. That is sound, since SCAN returns every key that exists during a whole pass. Until the
+// first main pass is complete, a complete [matchedPass] proves the same for the names that match its pattern.
 //
-// It leaves out the keys that the scan may have seen without listing them. Those are auxiliary keys, and names that do
-// not suggest a lock unless the scan has read all keys.
+// It skips the keys that a pass may have seen without listing them: companions, and, if the pass has left keys unread,
+// keys whose names do not suggest a lock.
 func (srv *server) presumeAbsent(about []store.Question, q store.Request, unchanged *unchangedKeys) {
 	passed := cmp.Or(q.Passed, q.Matched)
 	if passed.IsZero() {
 		return
 	}
-	// A one-time request asks here for a key that only other nodes have reported. This node's filter may have left that
-	// key out, whatever its name.
+	// In a one-time request, a key without a previous sample was found only on other nodes. It may still have existed
+	// on this node, whose filter may have left it out whatever its name.
 	mayOmitAny := q.Once && (q.Discovered || !q.PassedAll)
 	pass := &evidence.Trip{Sent: passed, Received: passed}
 	for n := range about {

@@ -13,8 +13,8 @@ import (
 // A spot check finds locks whose names do not say that they are locks. After a pass, it sorts the names into forms
 // (names that differ only in IDs) and reads a few keys of each form. If one of them may be a lock and the form is
 // small, it reads the form's other keys too.
-// Data can have a value like a lock's, but it comes in thousands. A large form is therefore read only if its values
-// have a library's unmistakable format.
+// Data can have a value like a lock's, but usually has thousands of similar keys. The other keys of a large form are
+// therefore read only if a sampled value has a format that only a lock library writes (an unmistakable format).
 
 // spotCheckEvery is the least time between two spot checks of a Watch that sample all forms.
 const spotCheckEvery = 5 * time.Second
@@ -22,8 +22,8 @@ const spotCheckEvery = 5 * time.Second
 // spotCheckState is what a scan keeps from one spot check to the next.
 type spotCheckState struct {
 	isEnabled bool
-	// completesAll says that the scan is for all keys. The spot check then adds the locks that the filter's limits have
-	// left out.
+	// completesAll says that the scan has the glob *, and so is meant to list all keys that may be locks. The spot
+	// check then finds the locks that the [keyFilter] has left unread because of its limits.
 	completesAll bool
 	counter      *formCounter // nil unless a spot check is to follow this pass
 	nextDue      time.Time
@@ -40,7 +40,7 @@ type spotCheckCounts struct {
 	read         int    // keys that were read although the scan had skipped them
 	possible     int    // see MorePossible in [store.Progress]
 	capped       int    // see Capped in [store.Progress]
-	largestGroup string // the glob of the largest form that is only counted
+	largestGroup string // the glob of the largest form that may have locks but is too large to read
 }
 
 func (f *spotCheckState) begin(now time.Time) {
@@ -56,8 +56,8 @@ func (f *spotCheckState) begin(now time.Time) {
 // awaitsSpotCheck reports whether a pass has ended whose spot check has not run yet.
 func (s *scanState) awaitsSpotCheck() bool { return s.forms.counter != nil && !s.running }
 
-// postponesSpotCheck reports whether the spot check waits for the next poll. It does after the first pass of a Watch,
-// so that a person sees that pass's rows sooner.
+// postponesSpotCheck reports whether the spot check waits for the next poll. That is so after the first pass of a Watch
+// that a person reads, so that the locks from that pass are shown without waiting for the spot check.
 func (srv *server) postponesSpotCheck(s *scanState) bool {
 	mayHaveRows := s.Names > 0 || srv.of.serverCount() > 1
 	return srv.ForReader && s.isRepeated && s.Passes == 1 && mayHaveRows
@@ -85,7 +85,7 @@ func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]s
 	if samplesAll {
 		state.nextDue = srv.Now().Add(spotCheckEvery)
 	}
-	srv.of.possible.dropMissing(srv, s.filter.locks) // ended holds make room for new ones
+	srv.of.possible.dropMissing(srv, s.filter.locks) // possible locks that have disappeared no longer count as listed
 	state.keys.keepOnly(search.forms, s.filter.locks)
 
 	if err := search.read(ctx, c, search.samples(samplesAll)); err != nil {
@@ -94,7 +94,8 @@ func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]s
 	opened, counted := search.choose()
 	var others []string
 	for _, f := range opened {
-		if samplesAll { // otherwise only followed forms are due, and were just read
+		// Without samplesAll, only the followed forms are checked, and the first read has covered their keys.
+		if samplesAll {
 			others = append(others, search.unread(f.names)...)
 		}
 	}
@@ -138,8 +139,8 @@ func (s *spotCheck) samples(ofAll bool) []string {
 	return append(names, followed...)
 }
 
-// unread returns those names that no read has covered yet, and that the scan itself will not read. It returns none if
-// SCAN had a pattern, since the sizes of the forms are then unknown.
+// unread returns those names that have not been read yet, and that the scan itself will not read. It returns nil if
+// SCAN had a MATCH pattern other than *: the pass has then missed names, so a large form could look small.
 func (s *spotCheck) unread(names []string) (unread []string) {
 	if s.scan.survey.narrowed {
 		return nil
@@ -157,8 +158,8 @@ func (s *spotCheck) isLeftToSearch(name string) bool {
 	return !isKnown && (s.scan.forms.completesAll || !s.isInScope(s.scan, name))
 }
 
-// choose returns the forms that may have locks. All keys of the opened forms are to be read, and the small forms come
-// first. The counted forms are too large for that, so only their number of keys is reported.
+// choose returns the forms that may have locks, in two lists. The caller reads all keys of the forms in opened, where
+// the small forms come first. The forms in counted are too large to read, so only their number of keys is reported.
 func (s *spotCheck) choose() (opened, counted []*form) {
 	var large []*form
 	for _, f := range s.forms {
@@ -169,7 +170,8 @@ func (s *spotCheck) choose() (opened, counted []*form) {
 		case s.isInScope(s.scan, f.names[0]): // the scan's keyFilter reads and counts these keys
 		case slices.ContainsFunc(f.names, s.isUnmistakable):
 			large = append(large, f)
-		case f.stems > 0 && !slices.ContainsFunc(f.names, s.deservesRow): // the lock order123 says nothing of user1
+		case f.stems > 0 && !slices.ContainsFunc(f.names, s.deservesRow):
+			// The form mixes unrelated names such as order123 and user1, so a listed lock says nothing about the others.
 		default:
 			counted = append(counted, f)
 		}
@@ -217,7 +219,8 @@ func (s *spotCheck) deservesRow(name string) bool {
 	return false
 }
 
-// isJobName reports whether [server.findIsolated] would consider a name.
+// isJobName reports whether a name may be that of a cron job's lock, by the rule of [server.findIsolated]: it has no
+// ID, and few other names resemble it.
 func (s *spotCheck) isJobName(name string) bool {
 	if !keyname.HasOnlyWords(name) || s.scan.survey.narrowed {
 		return false
@@ -237,8 +240,9 @@ func (s *spotCheck) isJobName(name string) bool {
 	return s.jobNames[name]
 }
 
-// list adds the locks of the opened forms to the pass, and returns their names. It adds possible locks as far as the
-// bounds allow, the oldest first, since an old one may be stuck. The rest wait for a later spot check.
+// list adds the locks among the keys of the given forms to the pass, and returns their names. It adds possible locks
+// too, up to the limits of [possibleLocks]. The oldest keys go first, since an old lock may be stuck. Possible locks
+// beyond the limits wait for a later spot check.
 func (s *spotCheck) list(opened []*form) (found []string) {
 	type row struct {
 		sampledKey
@@ -261,7 +265,8 @@ func (s *spotCheck) list(opened []*form) (found []string) {
 	slices.SortStableFunc(rows, func(a, b row) int { return a.since.Compare(b.since) })
 
 	for _, r := range rows {
-		needsRoom := !s.isLock(r.name) && !s.of.possible.has(r.name) // another node may have chosen it
+		// A possible lock needs room within the limits, unless another node's spot check has already listed it.
+		needsRoom := !s.isLock(r.name) && !s.of.possible.has(r.name)
 		if needsRoom {
 			hasRoom := possibleRows[r.form] < maxPossibleOfFamily
 			if !hasRoom || !s.of.possible.admitSampled(s.server, r.name, r.class) {
@@ -305,7 +310,9 @@ func (s *spotCheck) count(opened, counted []*form) spotCheckCounts {
 	isUncounted := func(name string) bool { return s.deservesRow(name) && !s.scan.filter.surplus.Has(name) }
 	for _, f := range opened {
 		counts.possible += countNames(f, isUncounted)
-		if !f.isSmall() && !s.scan.isRepeated { // a Watch follows the group, and so reads the rest
+		// Only a one-time scan reports the unread keys of a large form. A Watch reads them later, since it follows the
+		// group of each lock that it finds.
+		if !f.isSmall() && !s.scan.isRepeated {
 			counts.capped += f.count - countNames(f, s.isListed) - countNames(f, keys.has)
 		}
 	}
@@ -315,7 +322,9 @@ func (s *spotCheck) count(opened, counted []*form) spotCheckCounts {
 	if len(counted) > 0 {
 		largest := slices.MaxFunc(counted, func(a, b *form) int { return a.count - b.count })
 		group := dialect.GroupOf(largest.names[0])
-		if dialect.GlobMatches(group, largest.names[len(largest.names)-1]) { // false if the form's IDs look like words
+		// The glob is reported only if it also matches the form's last name. It does not if the IDs look like words, as
+		// in cart:alice and cart:bob.
+		if dialect.GlobMatches(group, largest.names[len(largest.names)-1]) {
 			counts.largestGroup = group
 		}
 	}

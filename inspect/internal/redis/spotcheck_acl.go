@@ -16,7 +16,8 @@ import (
 // prefixes where a key was allowed.
 
 const (
-	// firstAccessChecks keys show whether the ACL restricts keys at all.
+	// Before its first read, a spot check tries up to firstAccessChecks keys, to see whether the ACL restricts keys at
+	// all.
 	firstAccessChecks = 5
 	// A scan tries no new prefix after maxDeniedChecks denials, and stops sampling after maxDeniedSamples.
 	maxDeniedChecks, maxDeniedSamples = 10, 100
@@ -65,7 +66,8 @@ func (a *keyAccess) untried(names []string, most int) []string {
 	return all[:max(0, min(most, len(all)))]
 }
 
-// skipForbidden marks the keys that the ACL denies, or may deny.
+// skipForbidden records the keys that the ACL denies, or may deny, as notSampled, so that the spot check does not read
+// them.
 func (s *spotCheck) skipForbidden(ctx context.Context, c *cost, names []string) error {
 	access := &s.scan.forms.access
 	if len(access.prefixes) == 0 {

@@ -20,7 +20,8 @@ const (
 	minSecretLength = 20
 )
 
-// isOnlyCounted reports whether a key that otherwise deserves a row is probably an application's token.
+// isOnlyCounted reports whether a possible lock is probably an application's token, such as that of a login link. Such
+// a key is counted, but gets no row.
 func (s *spotCheck) isOnlyCounted(f *form, name string, usualTTL time.Duration) bool {
 	key := s.scan.forms.keys.get(name)
 	if key.class != sampledPossible || key.sample.Never || s.of.libraries.Discovers(name) {
@@ -29,7 +30,8 @@ func (s *spotCheck) isOnlyCounted(f *form, name string, usualTTL time.Duration) 
 	lifetime := key.sample.ReadAt().Sub(key.storedSince(usualTTL)) + key.ttl()
 	mayBeLink := lifetime > minLinkLifetime && endsInToken(name)
 	suggestsToken := mayBeLink || s.scan.forms.followed[f.id].mostlyExpires()
-	// The locks of a crashed worker expire as tokens do, so any sign of a holder keeps the row.
+	// The locks of a crashed worker also expire instead of being deleted, just like tokens. So a key with any sign of a
+	// lock holder keeps its row.
 	return suggestsToken && !s.suggestsHolder(name, key.sample)
 }
 
@@ -54,9 +56,10 @@ var secretPatterns = sync.OnceValue(func() namePatterns {
 	}
 })
 
-// endsInToken reports whether a name ends in a secret, as magiclink:TOKEN does. Only values are masked, so a row would
-// show that secret.
-// Tokens are hexadecimal or mix upper and lower case. Most IDs of records, such as ULIDs, have one case.
+// endsInToken reports whether a name ends in a secret, as magiclink:TOKEN does. dlock masks secrets only in values, so
+// listing the key would print the secret in its name.
+// Secret tokens are usually hexadecimal or mix upper and lower case. Most IDs of records, such as ULIDs, use only one
+// case.
 func endsInToken(name string) bool {
 	last := name[strings.LastIndexAny(name, ":/")+1:]
 	if len(last) < minSecretLength || !dialect.StoresRandomToken(dialect.Clues{Entry: dialect.Text(name, last)}) {

@@ -8,27 +8,30 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// Most holds are shorter than spotCheckEvery, so a Watch would miss them. It therefore follows each small form that has
-// possible locks: it reads that form's new keys after every pass.
-// The keys remain only possible locks. A job's handle that a client polls and then deletes looks just the same.
+// Most locks are held for less than spotCheckEvery, so the regular spot checks of a Watch would miss them. The Watch
+// therefore follows each small form that has possible locks: it reads that form's new keys after every pass.
+// Such keys still count as only possible locks, even if they are seen to come and go. A key with a job's status, which
+// a client polls and then deletes, behaves the same way.
 
 const (
 	// A form is followed until it has had no possible lock for followFormFor, or has become large.
 	followFormFor    = 10 * time.Minute
 	maxFollowedForms = 100
-	// Fewer than minExpiredKeys expired keys may be the locks of one crashed process, and so do not suggest tokens.
+	// A form is taken for an application's tokens only after at least minExpiredKeys of its keys have expired. Fewer
+	// may be the locks of one crashed process.
 	minExpiredKeys = 10
 )
 
-// followedForm has the possible locks of a followed form, and counts how the earlier ones ended.
+// followedForm has the existing possible locks of a followed form. It also counts how many of the form's earlier
+// possible locks were deleted, and how many expired.
 type followedForm struct {
 	openedAt         time.Time // when a spot check last chose to read all its keys
 	present          map[string]evidence.Expiry
 	deleted, expired int
 }
 
-// follow updates the followed forms after a spot check. opened has the forms that the check has read in full.
-// It must run before their keys get rows, since that removes their samples.
+// follow updates the followed forms after a spot check. opened has the forms that the check has read in full. It must
+// run before [spotCheck.list], which removes the samples that follow needs from [sampledKeys].
 func (s *spotCheck) follow(opened []*form, all map[uint64]*form) {
 	state := &s.scan.forms
 	now := s.Now()
@@ -64,7 +67,8 @@ func (s *spotCheck) followKeys(f *form, now time.Time) {
 	}
 }
 
-// needsFollowing is false for a certain lock, since the scan itself follows the group of such a lock.
+// needsFollowing reports whether a key is a possible lock that deserves a row. It is false for a key that is certainly
+// a lock, since the scan itself then reads the other keys of its group.
 func (s *spotCheck) needsFollowing(name string) bool { return s.deservesRow(name) && !s.isLock(name) }
 
 // countEnded counts the keys that have disappeared as deleted or expired. found is the form in the last pass, or nil if
@@ -89,8 +93,8 @@ func (f *followedForm) mostlyExpires() bool {
 	return f != nil && f.expired >= max(minExpiredKeys, f.deleted)
 }
 
-// isSearchedEachPass reports whether the form's new keys are read after every pass. It is false for a form of tokens,
-// which a Watch must not all read. f may be nil.
+// isSearchedEachPass reports whether the form's new keys are read after every pass. It is false if the keys mostly
+// expire: they are then probably an application's secret tokens, and a Watch must not read all of those. f may be nil.
 func (f *followedForm) isSearchedEachPass() bool { return f != nil && !f.mostlyExpires() }
 
 func (f *spotCheckState) searchesEachPass() bool {

@@ -11,10 +11,11 @@ import (
 	"dlock/inspect/store"
 )
 
-// The last step of a spot check finds locks that are hashes in an unmistakable format, such as Redisson's. It looks
-// where the other steps cannot: under names that suggest a secret or data, and among names such as order123, which
-// share a form with user1.
-// It reads no string, and only adds rows. A Watch then follows the group of such a lock like any other.
+// The last step of a spot check finds locks that are hashes in a format that only a lock library writes, such as
+// Redisson's. It covers keys that the other steps miss: names that suggest a secret or data, and names such as
+// order123, whose form also includes user1 and so may be too large to read.
+// This step reads no string value, and removes no lock from the list. A Watch follows the group of each lock that it
+// finds, as for any other lock.
 
 const (
 	// maxLockHashBytes is the most memory that a lock's hash uses, without its name.
@@ -53,7 +54,9 @@ func (s *spotCheck) findLockHashes(ctx context.Context, c *cost, numbered []*for
 		}
 		read := f.first(len(tried) + maxFormReads - len(others))
 		others = append(others, read[len(tried):]...)
-		if slices.ContainsFunc(tried, isNew) && !s.scan.isRepeated { // a Watch follows the group, and so reads the rest
+		// Only a one-time scan reports the form's unread keys. A Watch reads them later, since it follows the group of
+		// each lock that it finds.
+		if slices.ContainsFunc(tried, isNew) && !s.scan.isRepeated {
 			s.cappedHashes += f.count - len(read)
 		}
 	}
@@ -111,8 +114,8 @@ func (s *hashSearch) listLocks(ctx context.Context, c *cost, names []string) err
 	return nil
 }
 
-// firstChecks is how many keys the first round trip queries. They are few, since an ACL may deny exactly the names of
-// secrets, and the server logs each denial.
+// firstChecks is how many keys the first round trip of the hash search queries. The number is small, since this search
+// tries names that suggest secrets. An ACL may deny just those, and each denial adds an entry to the server's ACL log.
 func (s *hashSearch) firstChecks() int {
 	allowsOtherNames := len(s.scan.forms.access.prefixes) > 0
 	if allowsOtherNames {

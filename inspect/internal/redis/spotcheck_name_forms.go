@@ -12,16 +12,17 @@ import (
 )
 
 const (
-	// A form with more than maxSmallForm names is large, and mostly has data. A segment of a name is taken for an ID if
-	// it has that many different values, as in cart:alice, cart:bob and so on.
+	// A form with more than maxSmallForm names is large, and is usually application data. Also, a segment (the text
+	// between colons) is taken for an ID once it has had maxSmallForm different values, as in cart:alice, cart:bob and
+	// so on.
 	maxSmallForm = 100
 	// These bound the memory of a pass. maxBranches is for [formCounter.branches], and maxExtraNames for the names that
 	// all large forms together keep beyond maxSmallForm.
 	maxBranches, maxExtraNames = 5000, 50_000
 	// maxSampledName is the length in bytes beyond which a name is taken for a cached query or URL.
 	maxSampledName = 512
-	// These bound the stems (order in order123) of a pass and of one form. The second limit keeps names such as
-	// shop:alice42 from using up the first.
+	// A stem is the text before the number in a name such as order123. A pass tracks at most maxStems stems, and at
+	// most maxStemsOfForm from one form, so that names such as shop:alice42 and shop:bob7 cannot use up maxStems.
 	maxStems, maxStemsOfForm = 100, 10
 )
 
@@ -30,7 +31,7 @@ type form struct {
 	id    uint64
 	names []string // all names of a small form, and up to maxGroupReads of a large one
 	count int
-	stems int // see [formCounter.addNumbered]
+	stems int // how many entries of formCounter.byStem were created for names of this form
 }
 
 func (f *form) isSmall() bool { return f.count <= maxSmallForm }
@@ -39,13 +40,16 @@ func (f *form) first(n int) []string { return f.names[:min(n, len(f.names))] }
 
 // formCounter sorts the names of a pass into forms.
 type formCounter struct {
-	forms  map[uint64]*form
+	forms map[uint64]*form
+	// byStem has the names that end in a number, by the text before it (the stem): order1 and order2 are under "order".
 	byStem map[string]*form
-	// branches has the hash of each run of leading segments, such as shop:cart. Its value is the number of different
-	// segments that follow that run.
+	// branches is a tree of the names' colon-separated segments. Each key is the hash of a name's first segments, such
+	// as shop:cart. Its value is how many different segments have been seen right after those.
 	branches   map[uint64]int
 	extraNames int
-	counting   sync.WaitGroup // while it runs, only the goroutine of addPage may use the other fields
+	// counting waits for the goroutine that addPage starts. While that goroutine runs, no other may use the other
+	// fields.
+	counting sync.WaitGroup
 }
 
 func newFormCounter() *formCounter {
@@ -89,9 +93,11 @@ func (c *formCounter) add(name string) {
 	}
 }
 
-// addNumbered also files a name such as order123 under its stem, which is the part before its only number.
-// The stem is not part of the form. If it were, alice in shop:alice42 would count as a word, and a hundred such words
-// would make the segment an ID and so hide shop:settlement.
+// addNumbered records a name such as order123 in c.byStem, under the text before its only number ("order", its stem).
+// The argument of is the name's ordinary form.
+// Ordinary forms ignore such text, and treat all of order123 as an ID. Otherwise alice in shop:alice42 would count as a
+// word. After a hundred such words, any segment after shop: would be taken for an ID, and the lock shop:settlement
+// would disappear in one large form.
 func (c *formCounter) addNumbered(of *form, name string) {
 	end := len(name)
 	for end > 0 && name[end-1]-'0' <= 9 {
@@ -116,7 +122,8 @@ func (c *formCounter) addNumbered(of *form, name string) {
 	}
 }
 
-// numbered returns a form for each stem, with the first names that have that stem.
+// numbered returns the names that end in a number, as one form for each text before the number: order1 and order2 are
+// one form, and user1 is another. The forms are sorted by that text, and each has at most maxSmallForm names.
 func (c *formCounter) numbered() (forms []*form) {
 	c.counting.Wait()
 	for _, stem := range slices.Sorted(maps.Keys(c.byStem)) {
@@ -125,7 +132,8 @@ func (c *formCounter) numbered() (forms []*form) {
 	return forms
 }
 
-// addBranch reports whether the branch is known, or there was room for it.
+// addBranch records in c.branches that the segments with the hash from are continued by a segment that gives the hash
+// to. It returns false if that continuation is new and a limit is reached. hashForm then treats the segment as an ID.
 func (c *formCounter) addBranch(from, to uint64) bool {
 	_, isKnown := c.branches[to]
 	if isKnown {
@@ -139,9 +147,10 @@ func (c *formCounter) addBranch(from, to uint64) bool {
 	return true
 }
 
-// sorted returns the forms with the shortest names first, since a long name has more room for an unrecognised ID.
-// It leaves out a small form that is really part of a large one. Such a form arises from the names that came before one
-// of their segments proved to be an ID.
+// sorted returns the forms with the shortest names first, since a long name is more likely to contain an unrecognised
+// ID.
+// It leaves out a small form that is really part of a large form. For example, cart:alice gets a form of its own if it
+// is scanned before enough names have shown that the segment after cart: is an ID.
 func (c *formCounter) sorted() []*form {
 	c.counting.Wait()
 	isWord := func(from, to uint64) bool {

@@ -17,8 +17,8 @@ const maxSampledKeys = 20_000
 // they exist, since only the first read shows the idle time.
 type sampledKeys struct {
 	byName map[string]sampledKey
-	// unsaved has the reads of this poll that have reset an idle time. They go to [Options.Unlisted], which saves the
-	// ages.
+	// unsaved has the samples of this poll whose reads have reset a key's idle time. They are passed to
+	// [Options.Unlisted], which saves the keys' ages, since the server can no longer report them.
 	unsaved []store.Question
 }
 
@@ -33,12 +33,14 @@ type sampledClass uint8
 const (
 	notSampled sampledClass = iota // not read, which includes keys that are too large or denied
 	sampledData
-	sampledToken // a random token with a long TTL, which is a possible lock only if few names resemble its own
+	// sampledToken is a random token with a long TTL. It is a possible lock only if few other keys have similar names.
+	sampledToken
 	sampledPossible
 	sampledLock
 )
 
-// maySample reports whether a name suggests a lock, or at least no secret or data.
+// maySample reports whether a spot check may read a key: it is no companion, and its name either suggests a lock or at
+// least does not suggest a secret or data.
 func (srv *server) maySample(name string) bool {
 	libraries := &srv.of.libraries
 	_, isCompanion := libraries.Place(name)
@@ -92,8 +94,9 @@ func isCachedRecord(name string, sample *evidence.Sample) bool {
 	return dialect.NamedLikeSetOnce(name) && dialect.IsRecord(sample.Reading.Entry().Value)
 }
 
-// hasAgeToSave reports whether a string may be a lock, so that its age is worth saving. On Redlock nodes that needs a
-// random token, since one node's copy of a repeating value may be from an earlier hold.
+// hasAgeToSave reports whether a string may be a lock, so that its age is worth saving. On Redlock nodes the value must
+// be a random token. With a value that repeats, such as a host name, one node's copy may be left over from an earlier
+// acquisition, and would give the current holder too high an age.
 func (srv *server) hasAgeToSave(name string, key sampledKey) bool {
 	if key.sample.StoresRandomToken(name) {
 		return true
@@ -126,8 +129,9 @@ func (srv *server) reportUnlisted(r *report) {
 
 func (k sampledKey) isFiltered() bool { return k.class != notSampled && !k.isOutside }
 
-// storedSince estimates when a key was written, only to order the rows. Waiters and earlier runs reset the idle time,
-// so it also uses how much of the usual TTL is gone. A key without a TTL counts as if all of it were gone.
+// storedSince estimates when a key was written, so that the oldest keys are listed first. The idle time alone may be
+// too short, since waiters and earlier runs of dlock reset it. So the age is the longer of the idle time and the amount
+// by which the key's TTL is below usualTTL. A key without a TTL counts as at least usualTTL old.
 func (k sampledKey) storedSince(usualTTL time.Duration) time.Time {
 	since := k.sample.ReadAt().Add(-max(0, usualTTL-k.ttl()))
 	if k.sample.Touched != nil && k.sample.TouchedAt().Before(since) {
@@ -136,7 +140,7 @@ func (k sampledKey) storedSince(usualTTL time.Duration) time.Time {
 	return since
 }
 
-// ttl is what remained at the read, or 0.
+// ttl is the TTL that the key had when it was read. It is 0 if the key has no TTL or no sample.
 func (k sampledKey) ttl() time.Duration {
 	if k.sample == nil || k.sample.Never {
 		return 0
@@ -192,8 +196,8 @@ func (k *sampledKeys) takeUnsaved(listed *store.NameSet) []store.Question {
 	return slices.DeleteFunc(unsaved, func(read store.Question) bool { return listed.Has(read.Key) })
 }
 
-// keepOnly drops the keys that are gone or have a row. Of a large form it also drops the keys that the [keyFilter] has
-// read.
+// keepOnly drops the keys that are in none of the latest pass's forms, or that are listed by now. In a large form it
+// also drops the keys that the [keyFilter] has read, rather than a spot check.
 func (k *sampledKeys) keepOnly(forms []*form, listed *store.NameSet) {
 	kept := make(map[string]sampledKey, len(k.byName))
 	for _, f := range forms {
@@ -207,8 +211,8 @@ func (k *sampledKeys) keepOnly(forms []*form, listed *store.NameSet) {
 	k.byName = kept
 }
 
-// attachSamples sets the reads of spot checks as the previous samples of their keys. They have the idle times from
-// before those reads.
+// attachSamples sets Before in each question whose key a spot check has read. That earlier sample has the key's
+// original idle time, which the spot check's read may have reset.
 func (k *sampledKeys) attachSamples(about []store.Question) {
 	for n := range about {
 		key := k.get(about[n].Key)

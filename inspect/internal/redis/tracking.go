@@ -36,7 +36,8 @@ const (
 
 // credit is a token bucket of notifications.
 type credit struct {
-	rate, left float64 // the tokens that are added per second, and those that were left at the time at
+	// rate is the tokens that are added per second. left is the number of tokens as of the time in the field at.
+	rate, left float64
 	at         time.Time
 }
 
@@ -51,18 +52,18 @@ func (c *credit) spend(n int, now time.Time) (affordable bool) {
 type tracker struct {
 	match, prefixes, patterns []string
 	now                       func() time.Time
-	settled                   chan struct{} // closed when the server has confirmed, or the tracker has ended
+	settled                   chan struct{} // closed once the server has confirmed the setup, or the tracker has ended
 	close                     func()
 
 	mu                 sync.Mutex
-	started            time.Time // when the server confirmed, zero before
+	started            time.Time // when the server confirmed the setup; zero until then
 	since              time.Time // the start of tracking without a gap
 	lastReceived       time.Time // when the server last sent anything, which it does at the end of each lease
 	tracks, subscribed bool
 	names              map[string]struct{}
 	bytes              int
 	tracked            credit
-	deadline           time.Time // for the next drain
+	deadline           time.Time // the tracker ends if drain is not called again by then
 	ended              time.Time
 	why                string // why it has ended, "" while it runs
 	notices
@@ -169,8 +170,9 @@ func (t *tracker) add(n node.Notice) (why string) {
 	return ""
 }
 
-// drain returns the names that were written since the last call. Tracking ends if no further call follows within next.
-// That happens if dlock's output is blocked, or if the server has left the deployment.
+// drain returns the names that were written since the last call. The argument next is the time within which drain must
+// be called again, or else tracking ends. A call is missed if dlock's output is blocked, or if the server has left the
+// deployment.
 func (t *tracker) drain(next time.Duration) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -185,7 +187,8 @@ func (t *tracker) drain(next time.Duration) []string {
 func (t *tracker) stop(why string) {
 	t.mu.Lock()
 	if t.why == "" {
-		// The pending names are dropped, since reading a flood of them would exceed the budget too.
+		// The pending names are dropped. Tracking may be ending because of too many writes, and reading all those keys
+		// would exceed the scan's share of the server's time.
 		t.why = why
 		t.ended = t.now()
 		t.names = nil
@@ -228,8 +231,8 @@ func (t *tracker) end() (at time.Time, lasted time.Duration, why string) {
 	return t.ended, lasted, t.why
 }
 
-// trackedPrefixes returns the fixed prefixes of the globs, and whether each glob has one. No result begins with another
-// one, since the server rejects overlapping prefixes.
+// trackedPrefixes returns the text before the first wildcard of each glob, and whether every glob has such a prefix. It
+// omits a prefix that begins with another prefix, since CLIENT TRACKING rejects overlapping prefixes.
 func trackedPrefixes(globs []string) (prefixes []string, all bool) {
 	all = true
 	for _, glob := range globs {

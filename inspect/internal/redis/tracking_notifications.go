@@ -58,8 +58,9 @@ func noticePatterns(flags evidence.Maybe[string], db int, prefixes []string, com
 	return patterns
 }
 
-// wanted returns the patterns to subscribe to now. Keyevent channels carry all keys of a
-// database, so they are given up first.
+// wanted returns the channel patterns to subscribe to now. Keyevent channels report all keys of a database, so they are
+// dropped once a keyspace channel is known to work. For mutedFor after notifications have exceeded the budget, the kind
+// of channel that delivers them is dropped too.
 func (n *notices) wanted(patterns []string, now time.Time) []string {
 	muted := now.Sub(n.muted) < mutedFor
 	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
@@ -70,7 +71,8 @@ func (n *notices) wanted(patterns []string, now time.Time) []string {
 	})
 }
 
-// take records one notification, and returns its key if that matches.
+// take records one notification. It returns the key that the notification is about, unless the function matches rejects
+// that key or the notification is ignored.
 func (n *notices) take(channel, message string, matches func(key string) bool, now time.Time) (key string, ok bool) {
 	if !n.credit.spend(1, now) {
 		n.muted = now
@@ -107,7 +109,8 @@ type listener struct {
 	wake   chan<- struct{}
 }
 
-// Listen never enables notifications. It returns nil if the server sends none.
+// Listen returns the keyspace notifications that the server's tracker receives, or nil if the server sends none. It
+// never changes notify-keyspace-events to enable them.
 func (srv *server) Listen(_ context.Context, wake chan<- struct{}) store.Notices {
 	if l := (listener{srv, wake}); l.Count().Known {
 		return l

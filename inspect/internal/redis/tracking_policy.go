@@ -16,15 +16,17 @@ import (
 const (
 	// scanCost is the server time that SCAN is assumed to take per key.
 	scanCost = time.Microsecond
-	// If dlock stalls, the server buffers its notifications. That buffer must not cause evictions or rejected writes,
-	// so the server sends only for the length of a lease, at most longestLease.
-	// A lease is too short for floodRate bytes a second to fill the room below maxmemory. With less room than
-	// memoryReserve, leases would be too short to renew, and tracking stays off.
+	// If dlock stalls, the server buffers the notifications for it, and that buffer must not cause evictions or
+	// rejected writes. So the server sends them only for a limited time (a lease, at most longestLease), which dlock
+	// keeps renewing.
+	// A lease is made so short that floodRate bytes a second cannot fill the free memory below maxmemory. With less
+	// than memoryReserve free, a lease would end before dlock could renew it, so tracking stays off.
 	floodRate, memoryReserve, longestLease = 250 << 20, 64 << 20, 2 * time.Second
 	// trackingPause is the first pause after tracking has ended. It doubles, up to
 	// maxTrackingPause, until a connection has lasted for trackingStable.
 	trackingPause, maxTrackingPause, trackingStable = 2 * time.Second, 5 * time.Minute, time.Minute
-	// confirmWait is how long a poll waits for a new tracker, so that the scan begins after it.
+	// confirmWait is how long a poll waits for the server to confirm a new tracker. The scan should begin only after
+	// that, so that tracking reports each key that the scan misses.
 	confirmWait = 100 * time.Millisecond
 	// drainGrace is how late a poll may be before its tracker ends.
 	drainGrace = 10 * time.Second
@@ -51,15 +53,16 @@ func (srv *server) Suspend() {
 // slow reports whether a pass takes longer than one poll. A faster scan needs no tracking.
 func (srv *server) slow(s *scanState, f *store.Find) bool {
 	expected := expectedPassInterval(srv.keyCount(), f.Budget)
-	// The time of a single page is mostly that of this machine and the network.
+	// The measured duration counts only for a pass of several pages. For a single page it is mostly the delay of this
+	// machine and the network.
 	measuredSlow := s.pages > 1 && s.Every > f.Interval
 	outlastsPoll := s.running && !s.IsPreview // a preview is continued within its poll
 	isSlow := outlastsPoll || expected > f.Interval || measuredSlow
 	return len(s.patterns) > 0 && isSlow
 }
 
-// expectedPassInterval is how far apart the passes over this many keys are expected to be, before one has been
-// measured.
+// expectedPassInterval estimates the time between the starts of two passes over this many keys, if scanning may use the
+// share budget of the server's time. It needs no measurement.
 func expectedPassInterval(keys int64, budget float64) time.Duration {
 	return time.Duration(float64(keys) * float64(scanCost) / budget)
 }
@@ -73,7 +76,8 @@ func (srv *server) track(ctx context.Context, s *scanState, f *store.Find, retry
 	if searches := f.Discover || !all; searches && srv.mayTrackAll() {
 		prefixes = []string{""}
 	} else if f.Discover {
-		all = false // a new group is found only by the scan
+		// Only the known prefixes are tracked, so a lock under a new prefix is found only by the scan.
+		all = false
 	}
 
 	why := whyNotListen(srv.known())
@@ -91,7 +95,9 @@ func (srv *server) track(ctx context.Context, s *scanState, f *store.Find, retry
 	s.coverage = coverage{}
 
 	var names []string
-	if last := srv.tracking.tracker.Load(); last != nil { // drained first, since new prefixes would replace this tracker
+	// The last tracker is drained first, since srv.tracker replaces it if the prefixes have changed, and its names
+	// would be lost.
+	if last := srv.tracking.tracker.Load(); last != nil {
 		names = last.drain(2*f.Interval + drainGrace)
 	}
 	t := srv.tracker(ctx, f, match, prefixes, patterns, retry)
@@ -115,8 +121,9 @@ func (srv *server) track(ctx context.Context, s *scanState, f *store.Find, retry
 	return names
 }
 
-// mayTrackAll reports whether a search may have the server report all writes. That finds a short hold under a new kind
-// of name, which a slow scan would miss. If those reports exceed the budget, only known prefixes are tracked.
+// mayTrackAll reports whether tracking may cover all keys instead of only known prefixes. That finds a briefly held
+// lock under an unknown prefix, which a slow scan would miss. After such tracking has exceeded the budget, the result
+// is false for maxTrackingPause.
 func (srv *server) mayTrackAll() bool {
 	h := &srv.tracking
 	h.mu.Lock()
@@ -137,7 +144,8 @@ func (srv *server) tracker(ctx context.Context, f *store.Find, match, prefixes, 
 	t := h.tracker.Load()
 	if t != nil && t.listensFor(match, prefixes, patterns) {
 		ended, lasted, why := t.end()
-		// A demoted primary rejects WAIT, which says nothing about its successor.
+		// After a failover, tracking is tried again at once. The last tracker may have ended only because the demoted
+		// primary rejected WAIT, which the new primary may accept.
 		isNewServer := why != "" && srv.failedOverSince(ended)
 		if lasted >= trackingStable || isNewServer {
 			h.pause = trackingPause
@@ -165,7 +173,8 @@ func (srv *server) tracker(ctx context.Context, f *store.Find, match, prefixes, 
 }
 
 func (t *tracker) listensFor(match, prefixes, patterns []string) bool {
-	// The globs only filter notifications.
+	// The globs in match are used only to filter keyspace notifications, so they may differ if there are no channel
+	// patterns.
 	filtersAlike := len(patterns) == 0 || slices.Equal(t.match, match)
 	return filtersAlike && slices.Equal(t.prefixes, prefixes) && slices.Equal(t.patterns, patterns)
 }
@@ -178,7 +187,8 @@ func freeMemory(f evidence.Facts) int64 {
 	return f.MaxMemory.Value - f.UsedMemory.Value
 }
 
-// whyNotListen says why a listener could harm the server, "" if it cannot.
+// whyNotListen returns why tracking must stay off: the notifications that the server buffers could push it past
+// maxmemory. It returns "" if the server is known to have enough free memory.
 func whyNotListen(f evidence.Facts) string {
 	switch {
 	case !f.MaxMemory.Known || !f.UsedMemory.Known:
