@@ -18,9 +18,10 @@ type Writer struct {
 	Snapshot *inspect.Snapshot
 	// Named says that the user has chosen the lock. Only then is a release offered for a holder that may be alive.
 	Named bool
-	// Several says that the answer stands for several locks of a group, so that it offers the release of none.
+	// Several says that one answer describes several similar locks. The answer then offers no release command.
 	Several bool
-	// Subject stands for the key in the sentence, on a screen that shows the key beside it. It may be "".
+	// Subject replaces the key in the verdict's sentence, on a screen that already shows the key. If it is "", the key
+	// is used.
 	Subject text.Safe
 	// OmitsHolder keeps the holder's name out of the steps, for a screen that has no room for it there.
 	OmitsHolder bool
@@ -28,21 +29,21 @@ type Writer struct {
 	ShowsStatus bool
 	// MayStartTrace says that the lock has no recent trace, and that the user can start one.
 	MayStartTrace bool
-	// SparesStated says that the release of a leak leaves out the locks that are stated to last longer, as the key X of
-	// the live view does.
+	// SparesStated says that releasing a leak will skip the locks whose stated hold limit allows them to be held for
+	// longer. The live view sets it, since its force-release (X) skips such locks.
 	SparesStated bool
-	// StandsAlone says that the answer is read without the paragraphs about nodes that open the text of dlock why, as
-	// in JSON.
+	// StandsAlone says that each answer is read by itself, as in JSON. It must then include the warnings about nodes,
+	// which the text of dlock why prints once at its top.
 	StandsAlone bool
 	// Access is what a command needs to reach the same servers. It and Run may be zero.
 	Access cmdline.Access
 	Run    Run
 
 	asked *Case // the lock that the user has named, or nil
-	// singledOut is the only lock with a problem among those of the user's glob, or nil. It gets the steps of a named
-	// lock.
+	// singledOut is set if the user has given a glob, and exactly one matching lock has a problem. That lock gets the
+	// same steps as if the user had named it.
 	singledOut *inspect.Lock
-	// sortedLocks is that of the survey, or nil for a writer without one.
+	// sortedLocks returns the snapshot's locks, sorted by key. It is nil unless [Survey.Writer] has made this writer.
 	sortedLocks func() []*inspect.Lock
 }
 
@@ -131,7 +132,8 @@ func (w Writer) Explain(c Case) Answer {
 	s := explainedLock{Writer: w, Case: c, key: keyWithName(w.Voice, c.Lock), now: w.Snapshot.At}
 	answer := s.withOwnStall(s.withSkippedNodes(s.withStrayCopy(s.atLastReply())))
 
-	// An outdated verdict must neither reassure nor lead to a release.
+	// The server stopped replying during the run, so the verdict may be out of date. Show it only as earlier evidence,
+	// and drop the steps, which may include a release.
 	if w.Named && w.Run.Stalled && c.Class() != Problem {
 		answer.Evidence = slices.Insert(answer.Evidence, 0, Fact{AboutEarlier, answer.Sentence})
 		answer.Sentence = "dlock cannot tell the state of " + s.key + ": " + serverStopped + "."

@@ -81,7 +81,7 @@ func (c explainedLock) renewal() text.Safe {
 	switch h := c.Holder; {
 	case !c.Lock.OnRedis() || h.Renewal == inspect.RenewalNotNeeded:
 		return ""
-	case len(c.Lock.Owners) == 0 && c.Lock.State == inspect.Unknown: // without a holder, no renewal would be seen
+	case len(c.Lock.Owners) == 0 && c.Lock.State == inspect.Unknown: // renewals are seen only for a known holder
 		return ""
 	case h.RenewedByWaiters:
 		return "renewed by its waiters"
@@ -118,8 +118,9 @@ func (c explainedLock) usually() text.Safe {
 	return "unknown: no similar hold was seen to end"
 }
 
-// typicalHold words the usual hold time of a group. A hold that only one poll has seen counts as one interval, although
-// it may have been far shorter. Such a time therefore gets the prefix about, and "or less".
+// typicalHold words the usual hold time of a group. A hold that only one poll has seen is recorded as lasting one poll
+// interval, although it may have been far shorter. A time close to that interval is therefore worded as in "about 1s or
+// less", where the parameter about supplies the "about ".
 func (w Writer) typicalHold(u inspect.Usual, about text.Safe) text.Safe {
 	typical := cmp.Or(u.P50, u.Longest)
 	if (typical - w.Snapshot.Interval).Abs() < w.Snapshot.Interval/4 {
@@ -152,7 +153,8 @@ func (c explainedLock) use() text.Safe {
 func (c explainedLock) traceAge() text.Safe {
 	const recent = 10 * time.Second
 	at := cmp.Or(c.Lock.TraceResult, new(inspect.TraceResult)).At
-	// A lock can keep its traced waits for longer than its traced counts, so the latest of both counts.
+	// Take the later of two times: when the trace last counted commands on the lock, and when it last saw a waiter. A
+	// lock can still list its waiters after its TraceResult has been dropped.
 	for _, w := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Waits {
 		if w.Last.After(at) {
 			at = w.Last
@@ -191,7 +193,8 @@ func (c explainedLock) waiting() text.Safe {
 		return "likely (the key is being polled)"
 	case c.refusedInRun() > 0:
 		return "none at present; " + words.Refused(c.refusedInRun()) + " earlier"
-	case c.Run.Traced == 0 && l.TraceResult != nil && l.TraceResult.FailedAttempts > 0: // the view's trace spans earlier holds
+	case c.Run.Traced == 0 && l.TraceResult != nil && l.TraceResult.FailedAttempts > 0:
+		// This is the live view. Its trace has seen failed attempts, but only during earlier holds.
 		if c.traceAge() != "" {
 			return "none at the end of the trace" + c.traceAge()
 		}
@@ -260,8 +263,9 @@ func (c explainedLock) holder() text.Safe {
 	return words.Join("; ", name, c.laterWaiters())
 }
 
-// laterWaiters says that all waiters connected after the lock was acquired, or is "". That suggests a restart of the
-// application. Connections that were opened during the run do not count, since some clients open one for each attempt.
+// laterWaiters says that all waiters connected after the lock was acquired, or is "". That suggests that the
+// application has restarted, and left the lock behind. It is also "" if a waiter connected during the run, since some
+// clients open a new connection for each attempt.
 func (c explainedLock) laterWaiters() text.Safe {
 	const clockError = 3 * time.Second
 	began := c.began()
@@ -331,7 +335,8 @@ func (c explainedLock) expires() text.Safe {
 	return "in " + text.Brief(left) + onlyIf(c.Holder.Renewal == inspect.RenewalOnTime, " unless it is renewed")
 }
 
-// holderName names the holder as well as the evidence allows.
+// holderName is the most specific description of the holder that is known: its name, its address, the time at which it
+// acquired the lock, or else "its holder".
 func (c explainedLock) holderName() text.Safe {
 	client := c.client()
 	switch {
@@ -343,14 +348,15 @@ func (c explainedLock) holderName() text.Safe {
 	case c.Age.Exact():
 		return "the job from " + c.minute(c.began())
 	case !c.began().IsZero():
-		// If the hold got a shorter TTL than usual, a later job holds the lock.
+		// The start is only estimated from the remaining TTL. If this hold was given a shorter TTL than usual, it
+		// really began later, hence "probably".
 		return "its holder (probably the job from " + c.minute(c.began()) + ")"
 	}
 	return "its holder"
 }
 
-// deadlocked names the holder of a lock in a deadlock. If its acquisition was not traced, it is taken to be the only
-// waiter for the next lock in the cycle.
+// deadlocked names the holder of a lock in a deadlock. If the trace has missed the acquisition, and exactly one client
+// waits for the next lock in the cycle, that client is taken to be the holder.
 func (c explainedLock) deadlocked() text.Safe {
 	own := c.Run.Samples[c.Lock.ID.Key]
 	next := c.Run.Samples[c.Holder.WaitsFor]

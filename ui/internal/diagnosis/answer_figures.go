@@ -6,8 +6,8 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// Figures has the numbers and names behind an answer's evidence, for JSON. It has only those that differ from the
-// lock's assessment.
+// Figures has the numbers and names that an answer's evidence mentions, for JSON output. It omits the values that JSON
+// can take unchanged from the lock's [inspect.Assessment].
 type Figures struct {
 	// Age is zero if it is unknown.
 	Age inspect.Age
@@ -15,7 +15,7 @@ type Figures struct {
 	Holders []text.Safe
 	// HolderAddr is the first holder's traced connection, or "".
 	HolderAddr string
-	// SeesWaiters says that a client which waits would have been counted.
+	// SeesWaiters says that dlock could see waiting clients, so that a Waiters of 0 means "none" and not "unknown".
 	SeesWaiters      bool
 	Waiters, Refused int
 	WaitingHosts     []string

@@ -46,7 +46,7 @@ func (c explainedLock) mayAlsoBeAbandoned() bool {
 func (c explainedLock) fault() text.Safe {
 	l := c.Lock
 	switch name := c.Status.Name; {
-	case c.hasConfirmedBug() && c.hasProvenOverlap(): // the status shows an overlap only while the lock is held
+	case c.hasConfirmedBug() && c.hasProvenOverlap(): // a free lock's status no longer says "two holders"
 		return c.key + " has had two holders at once."
 	case c.expiryInFailover() != "":
 		return c.expiryInFailover()

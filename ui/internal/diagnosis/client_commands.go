@@ -55,8 +55,8 @@ func hostsOf(commands []trace.CommandCount) (hosts []string) {
 	return slices.Compact(hosts)
 }
 
-// renewingHosts counts the hosts that keep setting the TTL of the named key. A single such command does not count,
-// since it may have been a holder's last renewal.
+// renewingHosts counts the hosts that keep setting the TTL of the named key. It is 0 if the trace has seen only one
+// such command in all, since that may have been a holder's last renewal.
 func (r Run) renewingHosts() int {
 	renewals := slices.DeleteFunc(slices.Clone(r.Commands), func(c trace.CommandCount) bool { return !c.Renews() })
 	if len(renewals) == 1 && renewals[0].Count == 1 {
@@ -71,15 +71,16 @@ func (r Run) hasOnlyEmptyCalls() bool {
 	return len(r.Commands) > 0 && !slices.ContainsFunc(r.Commands, isOther)
 }
 
-// RecordMissing adds what a Get has learnt about a missing key, and polling has not: its other databases and its queue.
+// RecordMissing adds facts that polling does not collect about a missing named key: which other databases have the key,
+// and whether waiters are queued for it. read is the result of [inspect.Inspector.Get] for the key.
 func (s *Survey) RecordMissing(read inspect.Snapshot) {
-	if slices.ContainsFunc(read.Target.Databases, s.hasNamedKey) { // otherwise keep polling's counts of locks
+	if slices.ContainsFunc(read.Target.Databases, s.hasNamedKey) { // replacing the list loses its counts of locks
 		s.Target.Databases = read.Target.Databases
 		s.dropPairedDatabase()
 	}
 	s.RecordQueue(read)
 	for _, l := range read.Locks {
-		if l.Companion != nil { // polling lists a queue without its lock only after some seconds
+		if l.Companion != nil { // the lock's queue key exists, which polling reports only after some seconds
 			s.Asked.Lock = l
 			s.Asked.missing = false
 		}

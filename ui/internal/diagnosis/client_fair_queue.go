@@ -8,8 +8,9 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A fair lock without a holder admits only its first waiter, so a dead waiter blocks it. Such a lock is called
-// reserved. A healthy fair lock is reserved between any two holds too, so this counts only if no holder was seen.
+// A free fair lock admits only the first waiter in its queue; the lock is reserved for that waiter. If that waiter is
+// dead, no client gets the lock. A healthy fair lock is also reserved for a moment between two holds, so an answer
+// reports a reservation only if the run has seen no holder.
 
 // IsTriedButFree reports whether clients use the named lock, and neither a poll nor the trace has seen a holder.
 func (s *Survey) IsTriedButFree() bool {
@@ -20,8 +21,8 @@ func (s *Survey) IsTriedButFree() bool {
 	return c.Lock.OnRedis() && c.Lock.Companion == nil && !s.wasHeld(c.Lock)
 }
 
-// RecordQueue records whether the named lock is reserved. It takes the result of a Get, since polling does not read the
-// queue of a free lock.
+// RecordQueue sets [Run.Reserved] if the lock in read is free, but reserved for the first waiter in its queue. read
+// must come from [inspect.Inspector.Get], since polling does not read the queue of a free lock.
 func (s *Survey) RecordQueue(read inspect.Snapshot) {
 	for _, l := range read.Locks {
 		if reservationOf(l) != nil {
@@ -34,7 +35,8 @@ func reservationOf(l *inspect.Lock) *inspect.Finding {
 	return Case{Lock: l}.findingWithID(evidence.FindingReserved)
 }
 
-// ReservedIn returns the keys of the reserved locks in a Get, unless the run has seen a holder of them.
+// ReservedIn returns the keys of the locks in read that are free, but reserved for the first waiter in their queue. It
+// omits muted locks, and locks that were held at some time during the run.
 func (s *Survey) ReservedIn(read inspect.Snapshot) (keys []string) {
 	for _, l := range read.Locks {
 		if reservationOf(l) == nil || l.Muted {
@@ -48,7 +50,7 @@ func (s *Survey) ReservedIn(read inspect.Snapshot) (keys []string) {
 	return keys
 }
 
-// AddStalledQueues makes suspects of the locks that two Gets have found reserved for the same waiter.
+// AddStalledQueues adds a lock to the suspects if both snapshots show it free, and reserved for the same queued waiter.
 func (s *Survey) AddStalledQueues(first, second inspect.Snapshot) {
 	for _, l := range second.Locks {
 		key := l.ID.Key

@@ -6,9 +6,9 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// Each dlock process reads a lock without a TTL every few seconds, since nothing else shows a new holder. Those reads
-// reset the key's idle time, as a waiter's attempts do. This file words the doubt whether a lock has waiters, which
-// only a trace can settle.
+// Any running dlock process reads the value of each lock without a TTL every few seconds, since only the value shows
+// that such a lock has a new holder. Those reads reset the key's idle time, as a waiter's attempts do. This file words
+// the resulting doubt whether the lock has waiters, which only a trace can settle.
 
 // mayBeOnlyObserved reports whether the reads of other dlock processes would explain all signs of waiters.
 func (c Case) mayBeOnlyObserved() bool {
@@ -17,8 +17,8 @@ func (c Case) mayBeOnlyObserved() bool {
 	return isOnlyPolled && c.Lock.OnRedis() && c.Lock.Expiry.Never
 }
 
-// seemsOnlyRead reports whether the lock was traced for long enough to show that its accesses are no attempts. A waiter
-// that only checks the key with GET remains possible.
+// seemsOnlyRead reports whether something keeps resetting the key's idle time, although a long enough trace has shown
+// no attempt to acquire the lock. The cause is then probably another dlock process, or a waiter that only sends GET.
 func (w Writer) seemsOnlyRead(c Case) bool {
 	const enough = 3 * time.Second // the accesses come at least once a second
 	traced := c.Lock.TraceResult
@@ -40,7 +40,8 @@ func (c explainedLock) doubtAboutWaiters() text.Safe {
 	return "Clients may be waiting, or other dlock processes may be reading it."
 }
 
-// withTraceFirst begins the steps with a trace, if only that would show whether any client waits.
+// withTraceFirst puts a step that starts a trace before the other steps, if only a trace can show whether clients wait
+// for the lock.
 func (c explainedLock) withTraceFirst(steps []Step) []Step {
 	if !c.MayStartTrace || !c.mayBeOnlyObserved() {
 		return steps

@@ -9,11 +9,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// Some clients wait with commands such as GET or INCR. A trace cannot count those as attempts, since dashboards,
-// holders and counters send them too. This file names their hosts as possible waiters of the named key, which changes
-// no status.
+// Some clients wait for a lock by repeating a command such as GET or INCR. A trace cannot count those commands as
+// attempts, since dashboards, holders and counters send them too. This file finds the hosts that send them to the named
+// key. An answer mentions these polling hosts as possible waiters, but the lock's status stays the same.
 
-// repeatedly is the least number of commands that show a loop.
+// repeatedly is how often a command must be seen before its sender is taken to be in a loop.
 const repeatedly = 3
 
 // countsCommandsOn reports whether the trace has counted all commands on this lock. It does so only for the key that
@@ -34,17 +34,20 @@ func isRead(c trace.CommandCount) bool {
 	return slices.Contains([]string{"EXISTS", "GET", "MGET", "PTTL", "TTL"}, c.Name)
 }
 
-// isRewrite reports whether a command changes the value even if it fails as an attempt.
+// isRewrite reports whether a command is INCR, INCRBY or GETSET. A client that tries to acquire a lock with one of
+// these changes the stored value even if it does not get the lock.
 func isRewrite(c trace.CommandCount) bool { return isIncrement(c) || c.Name == "GETSET" }
 
 func isIncrement(c trace.CommandCount) bool { return c.Name == "INCR" || c.Name == "INCRBY" }
 
-// mayChangeHolder is true of any command that is not known to leave a lock with its holder.
+// mayChangeHolder reports whether a command might acquire or release the lock. It is true unless the command is known
+// to do neither, as for GET or EXPIRE.
 func mayChangeHolder(c trace.CommandCount) bool {
 	return !isRead(c) && !isRewrite(c) && !c.Renews() && !c.OnlyInspects() && c.Name != "WATCH" && !c.IsEmptyCall()
 }
 
-// pollingHosts lists the hosts that read or rewrite the key more often than their own holds and renewals explain.
+// pollingHosts lists the hosts that keep reading or rewriting the key, as with GET or INCR. Each renewal, acquisition
+// or release by a host cancels one of its reads, since a holder often reads the key before such a command.
 func (w Writer) pollingHosts(c Case) []string {
 	commands := w.commandsOn(c)
 	if len(commands) == 0 {

@@ -23,7 +23,8 @@ func (c explainedLock) retryingHolder() (holder who.Waiter, found bool) {
 	return waiters[i], true
 }
 
-// holderRetries reports whether a stuck or suspect lock has a retrying holder, which is then the verdict.
+// holderRetries reports whether the holder of a stuck or suspect lock keeps trying to acquire that same lock. If so,
+// the verdict says this instead of calling the lock stuck or suspect.
 func (c explainedLock) holderRetries() bool {
 	_, found := c.retryingHolder()
 	isSuspect := c.Class() == Suspect && !c.mayOverlap()

@@ -13,8 +13,9 @@ import (
 
 // This file decides whether an answer treats its key as possible data.
 
-// mayBeData reports whether the user must check that the key is a lock before releasing it. It uses the rule of dlock
-// release. A trace cannot settle this, since a client that tries to lock a record's own key sends the same commands.
+// mayBeData reports whether the user must check that the key is a lock before releasing it, by the same rule as in
+// dlock release. Traced attempts do not remove the doubt: a client that mistakenly uses the key of its data as a lock's
+// key sends the same SET NX as it would to a real lock.
 func (c Case) mayBeData() bool {
 	return policy.NeedsCheck(c.Lock)
 }
@@ -24,8 +25,9 @@ func (c Case) dataWarning() text.Safe {
 	return onlyIf(c.mayBeData(), "First make sure in the code that this is a lock: data such as a daily key must not be deleted.")
 }
 
-// mustShowContent reports whether an answer may offer a release only if it shows what the key stores. The warning alone
-// is enough if the key stores only a token, and clients release similar keys.
+// mustShowContent reports whether the key may be data, so that an answer must print its content before offering a
+// release. It is false if the key stores only a token and clients release similar keys; [Case.dataWarning] is then
+// enough.
 func (c Case) mustShowContent() bool {
 	isReleasedByClients := c.Usual.Released > 0 || !c.Lock.MayBeData()
 	return c.mayBePlainData() && (!isReleasedByClients || !c.storesMereToken())
@@ -35,16 +37,16 @@ func (c Case) storesMereToken() bool {
 	return !c.Lock.StoresRecord() && !dialect.NamedLikeSecret(c.Lock.ID.Key)
 }
 
-// mayShowUnasked reports whether an answer may print the key's value although the user has not named the key. That
-// holds for a plain token that dlock ls would show too.
+// mayShowUnasked reports whether an answer may print the key's value although the user has not named the key. This is
+// allowed only for a string with a token that is not masked, which dlock ls would print too.
 func (c Case) mayShowUnasked() bool {
 	owner, _ := c.Lock.Holder()
 	_, isMasked := dialect.Masked(owner.Token)
 	return c.Lock.Type == "string" && c.storesMereToken() && !isMasked
 }
 
-// contentHelps reports whether showing what the key stores helps the user to decide. A random token does not, since
-// only its hash would be shown.
+// contentHelps reports whether printing the key's content helps the user to tell a lock from data. A random token
+// usually does not help, since dlock prints only its hash.
 func (c Case) contentHelps() bool {
 	isReadable := func(o inspect.Owner) bool {
 		stored := dialect.Text(c.Lock.ID.Key, c.Lock.StoredToken(o.Token))
@@ -54,8 +56,8 @@ func (c Case) contentHelps() bool {
 	return c.mustShowContent() || c.mayBePlainData() && !isRandomToken
 }
 
-// mayBePlainData is [Case.mayBeData], except for the collections of a known library. Those keep the library's own
-// release, which also wakes the waiters.
+// mayBePlainData is [Case.mayBeData], but false for a hash or other collection in a known library's format. Such a key
+// is released as its library would release it, which also wakes the waiters, and not by removing raw entries.
 func (c Case) mayBePlainData() bool {
 	return c.mayBeData() && policy.MayBePrivate(c.Lock)
 }
@@ -73,8 +75,9 @@ func (c explainedLock) releases() cmdline.Releases {
 	return cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
 }
 
-// TokenReleases returns one release command for each token, if the answer's release covers several tokens. That release
-// must prompt, so scripts need these instead. It is nil for any other answer.
+// TokenReleases returns one release command for each token, if the answer's own command releases several tokens at
+// once. The answer's command asks for confirmation on a terminal, so a script needs these commands instead. The result
+// is nil for any other answer.
 func (w Writer) TokenReleases(c Case, a Answer) []text.Safe {
 	if !a.hasRelease() || c.Lock.IsUnknownHash() { // each field of such a hash has its own release
 		return nil
@@ -87,7 +90,8 @@ func (w Writer) TokenReleases(c Case, a Answer) []text.Safe {
 	return cmdline.ReleaseEach(c.Lock, w.Snapshot.Target, w.Access).Commands
 }
 
-// isWholeHash reports whether the key is an unknown hash that counts as one holder.
+// isWholeHash reports whether the key is a hash in an unknown format whose fields together are treated as one holder.
+// Its token is then a digest of all the fields.
 func (c Case) isWholeHash() bool {
 	owner, _ := c.Lock.Holder()
 	return dialect.IsHashToken(owner.Token) && c.Lock.IsUnknownHash()

@@ -19,7 +19,8 @@ import (
 // At most entriesShown entries are listed, and at most entriesOffered get a command.
 const entriesShown, entriesOffered = 5, 3
 
-// wholeValue is the value of --entry that picks the whole content of a key that is no collection.
+// wholeValue is the name in "--entry value", which selects the whole content of a key that has no entries, such as a
+// string.
 const wholeValue = "value"
 
 // Stored is the content of the key that an answer explains.
@@ -32,14 +33,15 @@ type Stored struct {
 
 	key, picked, problem string
 	expiry               inspect.Expiry
-	// offered has the entries that get a release command, each read as that release will read it.
+	// offered has the entries that get a release command. Each was read again by itself, in the way that dlock release
+	// reads it, so that the command's token matches.
 	offered []*inspect.Lock
 	// hasLockContent says that an entry suggests a lock.
 	hasLockContent bool
 	// isRecord says that the key is a collection, a document, a URL or a long text.
 	isRecord bool
-	// shown maps the mask of each value that Entries shows in full to that value. The rest of the answer then shows it
-	// in full too.
+	// shown has the values that Entries prints in full, by their masked form ("sha256:…"). The rest of the answer uses
+	// it to print those values unmasked too.
 	shown map[string]string
 }
 
@@ -52,8 +54,8 @@ func (s *Stored) shownValue(key, token string) (value string, isShown bool) {
 	return value, isShown
 }
 
-// describe words an entry of the lock c, and records in s.shown if the text has its whole value. It does not mask the
-// name of the holder, since the rest of the answer shows that anyway.
+// describe words one entry of the key c. If the text has the entry's whole value, it adds that value to s.shown. A
+// value that is the holder's name is not masked, since the rest of the answer prints that name anyway.
 func (s *Stored) describe(c *Case, e rankedEntry, redact func(string) string) text.Safe {
 	isHolderName := func(o inspect.Owner) bool { return o.Called() == e.Value }
 	if e.raw.Type == "string" && e.Value != "" && slices.ContainsFunc(c.Lock.Owners, isHolderName) {
@@ -69,8 +71,8 @@ func (s *Stored) describe(c *Case, e rankedEntry, redact func(string) string) te
 // RawReader reads the entries of a key without decoding a library's format. It returns nil after a failure.
 type RawReader func(dialect.RawRequest) *inspect.Lock
 
-// ReadStored sets Run.Stored, unless the explained key is missing or its ordinary answer says everything.
-// picked names one of its entries, or is "".
+// ReadStored reads the raw content of the named key, or else of the first problem's key, into [Run.Stored]. It does
+// nothing if the key is missing, or if the answer does not need the content. picked is the value of --entry, or "".
 func (s *Survey) ReadStored(picked string, read RawReader, redact func(string) string) {
 	c := cmp.Or(s.Asked, s.problemLackingContent())
 	if c == nil || !c.hasUnknownFormat(picked != "") {
@@ -82,7 +84,7 @@ func (s *Survey) ReadStored(picked string, read RawReader, redact func(string) s
 		request.Only = false
 	}
 	l := read(request)
-	if l != nil && picked == wholeValue && !isCollection(l) { // its entry has no name on the server
+	if l != nil && picked == wholeValue && !isCollection(l) { // "value" names no real entry, so read the whole key
 		l = read(dialect.RawRequest{Key: request.Key})
 	}
 	if l == nil {
@@ -120,8 +122,8 @@ func isCollection(l *inspect.Lock) bool {
 	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Raw() != nil && c.Raw().Length > 0 })
 }
 
-// problemLackingContent returns the first problem of an answer about all locks, if that answer can offer a release once
-// it shows the key's content. It is nil otherwise.
+// problemLackingContent returns the survey's first problem if its key may be data, and the answer could offer its
+// release after printing the key's value. It is nil otherwise.
 func (s *Survey) problemLackingContent() *Case {
 	sets := s.Alike(s.Problems)
 	if len(sets) == 0 || len(sets[0]) > 1 {
@@ -183,8 +185,8 @@ type rankedEntry struct {
 	rank entryRank
 }
 
-// collect stores the key's type, length and expiry in s, and returns the entries of all nodes in the order of their
-// rank.
+// collect stores the key's type, length and expiry in s. It returns the distinct entries that any node has, first those
+// that are most likely locks.
 func (s *Stored) collect(l *inspect.Lock, requested []string) (all []rankedEntry) {
 	seen := make(map[dialect.Item]bool)
 	for _, c := range l.Copies {
@@ -241,8 +243,8 @@ func (c Case) hasRelease() bool {
 	return err == nil && !c.Lock.IsUnknownHash() // each of its fields may be another lock
 }
 
-// looksLikeData reports whether a key is no certain lock, and either is named like data or has no name or use that
-// suggests a lock.
+// looksLikeData reports whether a key is probably data: it is not certainly a lock, and either its name suggests data,
+// or neither its name nor its use suggests a lock.
 func (c Case) looksLikeData() bool {
 	nothingSuggestsLock := !c.Suspect() && !c.mayBeLock()
 	return !c.Lock.IsCertain() && (nothingSuggestsLock || dialect.NamedLikeData(c.Lock.ID.Key))
@@ -253,7 +255,8 @@ func (c Case) looksLikeData() bool {
 func (c explainedLock) withStored(a Answer) Answer {
 	stored := c.Run.Stored
 	a.Stored = append([]text.Safe{stored.summary()}, stored.Entries...)
-	// One of several entries may be abandoned while the others come and go.
+	// Handovers show a healthy lock only if the key has a single entry. In a larger collection, one entry may be
+	// abandoned while clients add and remove the others.
 	isReleasedByClients := stored.Length <= 1 && (c.Conclusion == inspect.SeemsHealthy || c.Lock.Hot())
 	hasOwnSteps := c.hasRelease() && (!c.looksLikeData() || c.Class() == Problem)
 	if stored.picked == "" && (isReleasedByClients || hasOwnSteps) {
@@ -293,8 +296,9 @@ func (c explainedLock) withStored(a Answer) Answer {
 	return a
 }
 
-// storedEvidence is the evidence about a key in an unknown format. It includes refused attempts even if the key is not
-// named like a lock, since the traced commands alone read like successful writes.
+// storedEvidence is the evidence about a key in an unknown format: its refused attempts and its expiry. Refusals are
+// listed even if the key is not named like a lock. Otherwise the reader would see only a count of SET commands, and
+// assume that they had succeeded.
 func (c explainedLock) storedEvidence() (facts []Fact) {
 	if c.Lock.RefusedAttempts() > 0 {
 		facts = append(facts, Fact{AboutWaiting, c.waiting()})
@@ -357,8 +361,9 @@ func (c explainedLock) removeStored(check text.Safe) []Step {
 	}}
 }
 
-// removesWholeKey reports whether one release is offered for all that the key stores. If clients use single fields of a
-// hash that names no holder, each field may be another lock.
+// removesWholeKey reports whether the answer offers one command that deletes the whole key, instead of a command for
+// each entry. It is false for a hash that names no holder if traced clients use its fields separately, since each field
+// may then be a lock of its own.
 func (c explainedLock) removesWholeKey() bool {
 	owner, _ := c.Lock.Holder()
 	mayHaveSeveralLocks := owner.Name == "" && len(tracedEntries(c.Run.Commands)) > 0

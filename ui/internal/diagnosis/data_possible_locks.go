@@ -12,8 +12,9 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A guess is a key that stays, and that looks like a lock only by its name or by a random value. Most such keys are
-// data, so a guess is no suspect and gets no command. An answer still names it, since a dead lock can look the same.
+// A guess is a long-lived key that looks like a lock only by its name or by a random value. Most such keys are data, so
+// a guess is not a suspect, and the answer suggests no command for it. The answer still names it, since a dead holder's
+// lock can look the same.
 
 // guesses has the guesses of a survey of all locks.
 type guesses struct {
@@ -30,7 +31,8 @@ func (s *Survey) isGuess(c Case) bool {
 	case s.Asked != nil, s.beganMeanwhile(c):
 		return false
 	case c.Lock.Isolated() && c.isQuiet():
-		// By default, redis-py's lock has no TTL and its clients check it with GET, so neither is a sign of data there.
+		// A key that has no TTL, or that clients only read, is normally a guess. A likely redis-py lock is the
+		// exception: by default that library sets no TTL, and its clients check the lock with GET.
 		isUsualOfLibrary := c.Lock.Confidence == dialect.Likely && c.Lock.Habits.Endless
 		return !isUsualOfLibrary && (c.Lock.Expiry.Never || s.isOnlyRead(c))
 	}
@@ -42,8 +44,8 @@ func (s *Survey) isOnlyRead(c Case) bool {
 	return wasAccessedWithin(c.Lock, s.Elapsed()) && s.isTraced() && !c.OutlastsSimilar
 }
 
-// hasOnlyLockWord reports whether a stored key is named like a lock, and neither its content nor its
-// use says what it is.
+// hasOnlyLockWord reports whether a key exists and is named like a lock, while neither its content nor its use shows
+// whether it is a lock or data.
 func (c Case) hasOnlyLockWord() bool {
 	l := c.Lock
 	isStoredKey := l.State != inspect.Expired && l.Companion == nil
@@ -54,8 +56,9 @@ func (c Case) hasOnlyLockWord() bool {
 	return !ends && dialect.MentionsLock(l.ID.Key) && c.findingWithID(evidence.FindingDeclaredData) == nil
 }
 
-// AddUnlisted adds a key that polling does not list to the guesses, if it has a lock word and has stayed. scanned is
-// when the scan first saw its name.
+// AddUnlisted takes a key that the scan has seen, but that polling does not list as a lock. It adds the key to
+// [Survey.Guesses] if its name has a word such as "lock", unless the key expires soon and was found only seconds ago.
+// scanned is when the scan first saw its name.
 func (s *Survey) AddUnlisted(c Case, scanned time.Time) {
 	stays := !c.FreesItself || c.at.Sub(scanned) >= inspect.LongWait
 	if c.hasOnlyLockWord() && stays {
@@ -85,7 +88,8 @@ func (c Case) guessRank() int {
 	return 0
 }
 
-// GuessLine names the first key of a few groups of guesses, or is "".
+// GuessLine is a line such as "Possible locks: import_lock, job:1 +4." It names one key for each of the first few
+// groups in [Survey.Guesses], and is "" if there are none.
 func (s *Survey) GuessLine(v words.Voice) text.Safe {
 	const mostNamed = 4
 	if len(s.guessed) == 0 {
@@ -107,8 +111,8 @@ func (s *Survey) GuessLine(v words.Voice) text.Safe {
 	return "Possible " + words.Verb(len(s.guessed), "lock", "locks") + ": " + names + "."
 }
 
-// unreadGuesses is the gap about the keys with a lock word that were not read. The answer stays complete, since a
-// healthy server can have any number of them.
+// unreadGuesses is the gap about the keys that are named like locks, but were not read. It sets no Cause; otherwise
+// dlock why would exit with 8 on a healthy server that merely has many such keys.
 func (s *Survey) unreadGuesses(w Writer) Gap {
 	const mostNamed = 3
 	switch {

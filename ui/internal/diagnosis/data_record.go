@@ -12,8 +12,8 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// This file words the answer about a key that seems to be a record, and that clients read. A release would delete data
-// that is in use, so the answer has none.
+// This file words the answer about a key that seems to be a record (application data, not a lock), and that clients
+// read. The answer offers no release, which would delete data that is in use.
 
 func (w Writer) isReadRecord(c Case) bool {
 	return c.Lock.SeemsRecord() && c.Class() != Problem && w.isOnlyRead(c)
@@ -25,7 +25,7 @@ func (w Writer) isOnlyRead(c Case) bool {
 	if slices.ContainsFunc(w.commandsOn(c), isRead) {
 		return true
 	}
-	if w.countsCommandsOn(c) && len(w.Run.Commands) == 0 { // an exporter may have reset the idle time
+	if w.countsCommandsOn(c) && len(w.Run.Commands) == 0 { // no client used it; a low idle time may be due to an exporter
 		return false
 	}
 	if w.isLittleTraced() { // the accesses may be attempts that the trace has missed

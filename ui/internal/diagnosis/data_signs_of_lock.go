@@ -10,12 +10,13 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A log names a lock by its resource, and that name is often the key of the record that the lock guards. A reader in a
-// hurry copies the last command, so a named key gets a release only if something suggests a lock. This file decides
-// what does, and words the answer about a key without such a sign.
+// An application's log often names a lock by its resource, as in order:42, which may also be the key of the data that
+// the lock guards. A user in a hurry may give that key to dlock why, and run the last command that it prints. A named
+// key therefore gets a release command only if something suggests that it is a lock. This file decides what counts as
+// such a sign, and words the answer about a key that has none.
 
-// hasSignOfLock reports whether the name, the content or the use of a stored key suggests a lock. It is not enough that
-// the key is listed as a lock or a suspect, since naming any short value with a TTL has that effect.
+// hasSignOfLock reports whether the name, the content or the use of a stored key suggests a lock. Being listed as a
+// lock or a suspect is not such a sign, since dlock lists any key with a short value and a TTL once the user names it.
 func (c explainedLock) hasSignOfLock() bool {
 	l := c.Lock
 	isNamedAsLock := dialect.MentionsLock(l.ID.Key) || l.Stated != nil
@@ -24,8 +25,9 @@ func (c explainedLock) hasSignOfLock() bool {
 	return !l.MayBeData() || isNamedAsLock || hasLockContent || isUsedAsLock && !c.differsFromAttempts()
 }
 
-// differsFromAttempts reports whether the key stores a record, while its refused clients try to set a plain value. The
-// record is then no lock of theirs, so their attempts are no sign of a lock.
+// differsFromAttempts reports whether the key stores application data, such as a JSON document, while the refused
+// clients try to set a plain value. None of those clients can have written the data as its token, so their attempts do
+// not show that the key is a lock.
 func (c explainedLock) differsFromAttempts() bool {
 	return c.Run.Stored.isRecord && c.Run.Samples[c.Lock.ID.Key].TriedPlainValue && c.hasRefused()
 }
@@ -56,7 +58,7 @@ func (c Case) isLikeUsedLocks() bool {
 
 // suggestsLock reports whether an entry has a lock word, or is a random token under a name that is no secret's.
 func (e rankedEntry) suggestsLock() bool {
-	isFieldName := e.raw.Type == "hash" // the name of any other entry is its content
+	isFieldName := e.raw.Type == "hash" // in other collections, Name is the member itself, and may be any text
 	hasLockName := dialect.SaysLock(e.Name) && (isFieldName || isLabel(e.Name))
 	hasLockValue := dialect.MentionsLock(e.Value) && isLabel(e.Value)
 	if hasLockName || hasLockValue {
@@ -66,7 +68,8 @@ func (e rankedEntry) suggestsLock() bool {
 	if e.raw.Type != "string" || dialect.NamedLikeSecret(e.raw.Key) || dialect.IsRawBytes(e.Value) {
 		return false
 	}
-	// Without the library Unknown, any text that is no name would count as the token of a known format.
+	// Say explicitly that the library is unknown. Otherwise StoresRandomToken would assume a known lock format, and
+	// accept any text other than a holder's name as a token.
 	unknown := dialect.Decoded{Library: dialect.Unknown}
 	return dialect.StoresRandomToken(dialect.Clues{Entry: dialect.Text(e.raw.Key, e.Value), Decoded: unknown})
 }
@@ -113,8 +116,8 @@ func (c explainedLock) asMistakenRecord(a Answer) Answer {
 
 func isAboutHold(f Fact) bool { return f.Topic == AboutHolder || f.Topic == AboutUsually }
 
-// ifItIsALock is the advice for the case that a key which looks like data is a lock after all. It has no command that
-// could be pasted unchanged.
+// ifItIsALock says how to release a key that looks like data, in case it is a lock after all. The advice deliberately
+// has no complete command, so that a user in a hurry cannot paste one and delete data.
 func (c explainedLock) ifItIsALock() text.Safe {
 	const condition = "If the application's code shows that it is a lock, "
 	stored := c.Run.Stored
@@ -130,19 +133,21 @@ func (c explainedLock) ifItIsALock() text.Safe {
 	case stored.problem != "":
 		return condition + "remove it with the program that created it: " + words.Prose(stored.problem) + "."
 	}
-	// dlock release needs the token of such a key, and the answer for --entry prints it.
+	// dlock release needs a token for the remaining kinds of key, and dlock why KEY --entry value prints a command with
+	// that token.
 	return condition + "repeat this with --entry " + wholeValue + " for its release."
 }
 
-// searchForLock is the step that runs dlock why without a key. It points to another database if that has locks, since
-// applications often keep them in one of their own.
+// searchForLock is the step that runs dlock why without a key. If another database has locks, the command checks that
+// database, since applications often keep their locks apart from their data.
 func (c explainedLock) searchForLock() Step {
 	others := byLocks(c.Snapshot.Target.Databases)
 	if len(others) == 0 || others[0].Locks == 0 {
 		return Step{Lead: "To look for the lock that blocks your work:", Commands: c.command("why", nil)}
 	}
 	db := others[0].Number
-	// The command omits the key, since the answer about a key that the other database lacks would only lead back here.
+	// The command omits the key. The other database does not have that key, so dlock why KEY there would only send the
+	// user back to this database.
 	all := c.Writer
 	all.Run.Keys = nil
 	there := all.inDatabase(db)

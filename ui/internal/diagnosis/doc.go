@@ -6,6 +6,23 @@
 // has none, but may be stuck. A run is one observation by dlock why, and the named key is its KEY argument. A trace
 // is a series of short MONITOR samples, and a group is the keys that differ only in IDs.
 //
+// # Terms
+//
+//   - An [Answer] has a verdict (its opening sentence), evidence (labelled facts) and steps (what the user can do).
+//   - A [Gap] is something that dlock could not see. A gap with a Cause makes the answer incomplete, and dlock why
+//     then exits with 8 unless it has found a problem.
+//   - A hold lasts from one acquisition to its release or expiry. A key stays if it remains stored while dlock watches.
+//   - Polling is dlock's repeated reading of the keys. A finding is one fact that package inspect reports about a lock
+//     or a node, with advice.
+//   - A certain lock is a key that is surely a lock. A possible lock may be data instead, and a record is such data.
+//     A lock word is a word such as "lock" or "mutex" in a key's name.
+//   - A guess is a long-lived possible lock that an answer only mentions, without making it a suspect.
+//   - A companion is an auxiliary key of a lock, such as its queue.
+//   - A leak is many locks of one group that were acquired and not released.
+//   - A statement is a hold limit or a leader that the user has declared, as with --max-hold.
+//   - On a Redlock, a copy is a lock's state on one node, and a vote is a node that stores the holder's token. A split
+//     lock has several tokens and no quorum. A degraded lock has exactly a quorum.
+//
 // # Files
 //
 // The name of a file begins with its topic. From a snapshot to an answer:

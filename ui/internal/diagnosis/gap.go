@@ -15,10 +15,10 @@ import (
 
 // Gap is something that could change the answer, and was not seen.
 type Gap struct {
-	// What follows the words "Not seen:" in the answer.
+	// The field What describes the unseen thing. The answer prints it after "Not seen:".
 	What text.Safe
-	// Cause says why dlock cannot tell whether work is stuck, as a clause for the headline. It is set only if the gap
-	// makes the answer incomplete.
+	// Cause says why dlock cannot tell whether work is stuck, as a clause for the headline. Setting it makes the answer
+	// incomplete (see [Survey.IsComplete]); it is "" for a gap that is only mentioned.
 	Cause text.Safe
 	// Step tells the user how to see what is missing. It may be zero.
 	Step Step
@@ -51,8 +51,9 @@ func (s *Survey) Gaps(w Writer) []Gap {
 	}
 
 	var decisive, others []Gap
-	// If the answer about the typed key is complete, it stays so. A script's check of a free key must not fail because
-	// another lock contains its name.
+	// If the user typed NAME and this survey is about a match such as lock:NAME, s.Literal is the survey of NAME
+	// itself. If that survey is complete, no gap here makes the answer incomplete. Otherwise a script that checks the
+	// free key NAME would get the exit code 8 only because another lock's key contains NAME.
 	staysComplete := s.Literal != nil && s.Literal.IsComplete()
 	for _, g := range slices.Concat(before, []Gap{waiters}, after) {
 		if staysComplete {
@@ -67,8 +68,9 @@ func (s *Survey) Gaps(w Writer) []Gap {
 	return slices.Concat(decisive, s.doubtfulQuorum(), others)
 }
 
-// canFindMoreLocks reports whether the stuck lock may be in a gap, and that gap has a command. Unreadable nodes of a
-// Redlock do not count while a quorum is read, since each held lock is on one of those too.
+// canFindMoreLocks reports whether some gap may hide the stuck lock, and has a command that would look there.
+// Unreadable nodes of a Redlock do not count while dlock reads a quorum, since each held lock is then stored on at
+// least one readable node.
 func (s *Survey) canFindMoreLocks(w Writer) bool {
 	relevant := *s
 	readsQuorum := s.Target.Quorum > 1 && s.Target.Up() >= s.Target.Needed()
@@ -205,8 +207,8 @@ func (s *Survey) deniedKeys() Gap {
 	return Gap{what, "this user may not read all locks", repeat}
 }
 
-// unscannedKeys is the gap about the keys that the scan has not reached. A named lock has none, since it is read
-// directly.
+// unscannedKeys is the gap about the keys that the scan has not reached. It is zero if the user has named a key, which
+// dlock reads directly and without a scan.
 func (s *Survey) unscannedKeys(w Writer) Gap {
 	scan := s.Scan
 	scan.Denied = 0 // deniedKeys reports those
@@ -230,8 +232,8 @@ func (s *Survey) unscannedKeys(w Writer) Gap {
 	return gap
 }
 
-// unlistedLocks is the gap about the locks that an SQL server does not list. The answer stays complete, since the
-// server does list each lock that a client waits for.
+// unlistedLocks is the gap about the locks that an SQL server does not list. It sets no Cause, so the answer counts as
+// complete: a lock that blocks work has a waiter, and the server lists each lock that has a waiter.
 func (s *Survey) unlistedLocks() Gap {
 	i := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingUnlistedLocks })
 	if i < 0 || s.Asked != nil {
@@ -245,8 +247,9 @@ func (s *Survey) unlistedLocks() Gap {
 	return gap
 }
 
-// pollers is the gap about the PostgreSQL sessions that this user cannot see. The answer stays complete: blocked
-// clients are still seen, and one that polls would only make a lock a suspect.
+// pollers is the gap about the PostgreSQL sessions that this user cannot see. It sets no Cause, so the answer counts as
+// complete. Blocked clients are still visible, and seeing a client that polls would make its lock only a suspect, never
+// a problem.
 func (s *Survey) pollers() Gap {
 	hidden := hiddenSessions(&s.Snapshot)
 	if hidden == nil {

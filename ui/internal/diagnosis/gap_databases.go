@@ -31,7 +31,7 @@ func (s *Survey) otherDatabases(w Writer) (gap Gap) {
 		gap = s.keyInDatabase(w, others[slices.IndexFunc(others, s.hasNamedKey)].Number)
 	case s.namesNothing():
 		gap = s.nameInDatabases(w, others)
-	case s.Literal == nil && s.mayNameRecord(): // no Cause, so that a script's check of a record passes
+	case s.Literal == nil && s.mayNameRecord(): // no Cause: asking about a data key must not exit with 8
 		gap.What = "locks with that name in " + listDatabases(others)
 	}
 	if s.NamesDatabase { // the other databases may belong to other applications
@@ -74,12 +74,13 @@ func (s *Survey) keyInDatabase(w Writer, db int) Gap {
 	}
 }
 
-// nameInDatabases is the gap for a key that no database has. Only the inspected one was searched for longer keys with
-// that name. The answer stays complete, so that a script's check of a free lock passes.
+// nameInDatabases is the gap for a named key that exists in no database. Longer keys such as lock:NAME were searched
+// for only in the inspected database, and may exist in the others. It sets no Cause; otherwise a script that checks a
+// free lock would get the exit code 8.
 func (s *Survey) nameInDatabases(w Writer, others []inspect.Database) Gap {
 	gap := Gap{What: "longer keys with that name in " + listDatabases(others)}
 	likeliest := slices.MinFunc(others, s.compareDatabases).Number
-	if s.NamesDatabase && !s.DatabaseInURL { // a command could lead back to the user's last run
+	if s.NamesDatabase && !s.DatabaseInURL { // no command: the user may have just checked that database
 		gap.What += " (--db " + words.Number(likeliest) + ")"
 	} else {
 		gap.Step = w.inDatabase(likeliest)
@@ -119,8 +120,8 @@ func (s *Survey) hasOnlyRetries(db inspect.Database) bool {
 	return s.Asked == nil && db.Locks == 0 && slices.Contains(s.RetriedIn, db.Number)
 }
 
-// retriedDatabases is the gap about other databases in which traced clients keep trying to acquire a key. The answer
-// stays complete, since a healthy standby sends the same attempts.
+// retriedDatabases is the gap about other databases in which traced clients keep trying to acquire a key. It sets no
+// Cause, so the answer counts as complete: a healthy leader's standbys keep trying its lock in the same way.
 func (s *Survey) retriedDatabases(w Writer) Gap {
 	numbers := slices.Compact(slices.Sorted(slices.Values(s.RetriedIn)))
 	for _, db := range s.Target.Databases {
@@ -133,7 +134,7 @@ func (s *Survey) retriedDatabases(w Writer) Gap {
 	}
 	what := words.Verb(len(numbers), "database ", "databases ") + text.Some(numbers, 8, words.Number)
 	what += ", where clients keep trying to acquire a key"
-	if !s.DatabaseInURL { // the command is left out if the answer has another one
+	if !s.DatabaseInURL { // name the option here too, since the answer may not print this gap's command
 		what += " (--db " + words.Number(numbers[0]) + ")"
 	}
 	return Gap{What: what, Step: w.inDatabase(numbers[0])}

@@ -18,8 +18,8 @@ func (w Writer) isLittleTraced() bool {
 	return w.Run.Traced < w.Snapshot.At.Sub(w.Run.Began)/2
 }
 
-// butLittleTraced is a clause such as ", but clients were not traced", or "". It qualifies a sentence that would
-// otherwise reassure.
+// butLittleTraced is a clause such as ", but clients were not traced". Callers append it to a reassuring sentence such
+// as "No lock was found". It is "" unless [Writer.isLittleTraced].
 func (w Writer) butLittleTraced() text.Safe {
 	return onlyIf(w.isLittleTraced(), ", but clients "+w.tracedShare())
 }
@@ -40,8 +40,8 @@ func (w Writer) tracedShare() text.Safe {
 const givePrefix = `If your locks have no word such as "lock" in their names, give their prefix, ` +
 	"as in dlock why 'billing:*'."
 
-// seeMoreClients is the step after a short trace. It advises a prefix before a larger sample budget, since only the
-// budget slows the server.
+// seeMoreClients is the step for a run without a problem that was traced only briefly. It first advises giving the
+// locks' prefix, which does not slow the server, and then a larger --sample-budget, which does.
 func (s *Survey) seeMoreClients() Step {
 	if s.Count() > 0 {
 		return Step{}
@@ -67,7 +67,7 @@ func (w Writer) whoCommand(globs []string, length string) []text.Safe {
 }
 
 // withForcedTrace adds the advice to use dlock who --force to the gap about the missing trace. An answer prints only
-// its first command, so the step gets none if one of the other gaps has one.
+// the first command among its gaps, so this gap gets the advice without a command if another gap has a command.
 func (s *Survey) withForcedTrace(w Writer, gap Gap, others []Gap) Gap {
 	if !s.TraceNeedsForce || gap.What == "" {
 		return gap

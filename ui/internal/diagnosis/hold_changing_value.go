@@ -11,9 +11,10 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// Some locks change their value without a release: each refused INCR or GETSET does that, and so do two holders that
-// renew with a plain SET. Polling takes each change for a new hold. This file has the answer about such a key. It
-// raises no alarm, since a counter or a shared marker gets the same commands.
+// The value of some locks changes without a release. That happens when a refused client has tried INCR or GETSET, or
+// when two holders each renew with a plain SET. Polling mistakes each change for a new hold. This file has the answer
+// about such a key. The answer raises no alarm, since a counter, or a flag that several clients set, gets the same
+// commands.
 
 // IsOnlyRewritten reports whether a lock's value changes with no sign of a release.
 func (w Writer) IsOnlyRewritten(c Case) bool {
@@ -45,12 +46,14 @@ func (w Writer) isOverwritten(c Case) bool {
 	commands := w.commandsOn(c)
 	mayDelete := func(sent trace.CommandCount) bool { return mayEndHold(sent) && !isStore(sent) }
 	isOnlyStored := slices.ContainsFunc(commands, isStore) && !slices.ContainsFunc(commands, mayDelete)
-	// Several traced acquisitions show releases too, such as those that SET the value 0.
+	// If the trace has counted several acquisitions, the lock was released between them, even without a DEL: some
+	// clients release with SET key 0.
 	changesHands := c.Lock.TraceResult != nil && c.Lock.TraceResult.Acquisitions > 1
 	if !isOnlyStored || changesHands || c.wasFree() || c.anyHoldExpired() {
 		return false
 	}
-	// Refused attempts count as SET too, and a few releases can fall between the samples of a trace.
+	// If clients wait, the counted SETs may be their refused SET NX, and a changed value may follow a real release that
+	// fell between two MONITOR samples. Require several changes then.
 	neededHandovers := 1
 	if c.Demand.Certain() {
 		neededHandovers = repeatedly
@@ -84,8 +87,8 @@ func (c Case) isUnacquiredNumber() bool {
 	return err == nil && c.Lock.State == inspect.Held && !c.wasAcquired()
 }
 
-// seemsIncremented reports whether a key's value has changed, although it was never seen to be acquired or free. The
-// value must be a number, or masked so that it may be one.
+// seemsIncremented reports whether a key's value has changed, although the key was never seen to be acquired or free.
+// The value must be a number, or be masked, since a mask may hide a number.
 func (c Case) seemsIncremented() bool {
 	if !c.valueChanged() || c.wasAcquired() || c.wasFree() || c.hasEvent(inspect.Released) {
 		return false
@@ -146,8 +149,8 @@ func (c explainedLock) rewritten() Answer {
 	return answer
 }
 
-// withStepIfRewritten adds a step to the answer about a possible lock whose value keeps changing. It would otherwise
-// have none, since the key seems to change hands.
+// withStepIfRewritten adds a step to the answer about a possible lock whose value keeps changing. The answer would
+// otherwise have no step, since each change looks like a healthy handover.
 func (c explainedLock) withStepIfRewritten(a Answer) Answer {
 	isHeldLock := c.Lock.State == inspect.Held && !c.looksLikeData()
 	if len(a.Steps) > 0 || !isHeldLock || c.Lock.Muted {
@@ -165,8 +168,8 @@ func (c explainedLock) withStepIfRewritten(a Answer) Answer {
 	return a
 }
 
-// endRewritten is the step for a lock whose value keeps changing. It has no command, since no token identifies the
-// hold, and a release could remove a later one.
+// endRewritten is the step for a lock whose value keeps changing. It has no release command: without a stable token, a
+// command could not be limited to this hold, and might remove a later holder's lock.
 func (c explainedLock) endRewritten() Step {
 	const check = "If work is stuck, make sure in the code that this is a lock, and that its holder is not running. "
 	var then text.Safe = "Then stop the clients that try it, and repeat this."
@@ -183,8 +186,8 @@ func (c explainedLock) endRewritten() Step {
 	return Step{Kind: StepCheck, Advice: check + then}
 }
 
-// The rest of this file is about a lock that stores a count, if no trace shows whether clients release it. Polling
-// takes each INCR of a refused client for a new hold.
+// The rest of this file is about a lock that clients acquire with INCR, when no trace shows whether they release it. A
+// refused client's INCR changes the value too, and polling mistakes that for a new hold.
 
 // KeepsChanging and neverFree are verdicts. In a sentence they follow the lock's key.
 const (

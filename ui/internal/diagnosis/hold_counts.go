@@ -11,8 +11,9 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// This file words the verdict on a lock that changes hands. Such a lock may still refuse most of its clients, but so
-// does the lock of a healthy cron job. The verdict therefore only gives the counts of acquisitions and refusals.
+// This file words the verdict on a lock that changes hands. Many refused attempts need not be a fault: the lock of a
+// healthy cron job refuses all hosts but one. The verdict therefore gives the counts of acquisitions and refusals, and
+// does not judge them.
 
 // tracedCounts is what a trace has counted on one key, and for how long.
 type tracedCounts struct {
@@ -68,15 +69,15 @@ func (c Case) overwrites() text.Safe {
 	return onlyIf(n > 0, ", but at least "+words.Plural(n, "hold was", "holds were")+" overwritten before a release")
 }
 
-// countsOfPossibleLock is the countedVerdict of a key that may be data. It is "" unless a trace has seen two
-// acquisitions, since data is written once too.
+// countsOfPossibleLock is the countedVerdict of a key that may be data. It is "" unless a trace has seen at least two
+// acquisitions, since the command that creates a data key can look like one acquisition.
 func (c explainedLock) countsOfPossibleLock() text.Safe {
 	traced, _ := c.tracedCounts()
 	return onlyIf(traced.acquisitions > 1, c.countedVerdict())
 }
 
-// tracedCounts returns the counts of the whole run if there are any. The lock itself keeps its counts only for a short
-// time after a hold.
+// tracedCounts returns the acquisitions and refusals that the trace has counted on the lock. It prefers Run.Samples,
+// which covers the whole run, to Lock.TraceResult, which is dropped soon after a hold ends.
 func (c explainedLock) tracedCounts() (counts tracedCounts, isTraced bool) {
 	sample := c.Run.Samples[c.Lock.ID.Key]
 	ofLock := c.Lock.TraceResult
@@ -117,8 +118,8 @@ func (c explainedLock) handovers(traced tracedCounts) text.Safe {
 	return "is held, and no new hold was seen" + inRun
 }
 
-// polledAcquisitions counts the acquisitions that polling has seen. A changed value counts only if it names another
-// holder, and if there is no trace, which would be more exact.
+// polledAcquisitions counts the acquisitions that polling has seen. A change of the value counts as an acquisition only
+// if [explainedLock.provesNewHolder], and if there is too little trace to count acquisitions exactly.
 func (c explainedLock) polledAcquisitions() (count int) {
 	for _, e := range c.Lock.History {
 		isNewHolder := e.Kind == inspect.HandedOver && !e.Hot() && c.lacksCommands() && c.provesNewHolder(e)
@@ -130,7 +131,7 @@ func (c explainedLock) polledAcquisitions() (count int) {
 		return count
 	}
 
-	tokens := make(map[string]bool) // a hot lock has no event for each hold
+	tokens := make(map[string]bool) // count tokens, since History omits holds that are shorter than a poll
 	for _, h := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Holds {
 		if !h.Constant {
 			tokens[h.TokenHash] = true
@@ -139,8 +140,8 @@ func (c explainedLock) polledAcquisitions() (count int) {
 	return max(count, len(tokens)-1)
 }
 
-// provesNewHolder reports whether a changed value belongs to another holder. It ignores the digits of a Redis value,
-// since a heartbeat or a refused attempt changes those too.
+// provesNewHolder reports whether a changed value belongs to another holder. On Redis, a change in digits alone is no
+// proof: the same holder may have stored a new timestamp, or a refused client may have incremented a count.
 func (c explainedLock) provesNewHolder(e inspect.Event) bool {
 	return !c.Lock.OnRedis() || withoutDigits(e.Token) != withoutDigits(e.Why().FromToken)
 }
@@ -156,8 +157,8 @@ func times(n int) text.Safe {
 	return text.Count(n) + " times"
 }
 
-// A free lock can seem healthy only because others of its group change hands. The rest of this file is about one that
-// no client was seen to hold, such as a semaphore that has lost its last permit.
+// A free lock may be assessed as healthy merely because other locks of its group change hands. The rest of this file is
+// about a free lock that no client was seen to hold, such as a semaphore that has lost its last permit.
 
 // lacksKnownHold reports whether no poll or trace has ever seen a holder. It checks the lock's history too, since a
 // lock that has been free for a while no longer lists its last holder.

@@ -10,12 +10,12 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// A lock seems healthy if the holds of its group are released. This file has the answer about such a lock if one of its
-// own holds has expired instead.
+// A lock is assessed as healthy if clients release the locks of its group. This file has the answer for the case that a
+// hold of this particular lock has nevertheless expired without a release.
 
 // lastHoldExpired reports whether the latest hold that was seen to end has run to the end of its TTL.
 func (c Case) lastHoldExpired() bool {
-	const pollDelay = 2 * time.Second // a poll this close may show the same end, and the trace is more exact
+	const pollDelay = 2 * time.Second // a poll may report the traced end this much later; trust the trace then
 	traced := c.lastTracedEnd()
 	polled := c.lastPolledEnd()
 	if polled.At.Sub(traced.End) < pollDelay {
@@ -110,8 +110,8 @@ func (c Case) queuesBehindExpiries() bool {
 	return (isQueueing || c.Status.Name == inspect.StatusConvoy) && c.mayNeverBeReleased()
 }
 
-// This is the advice for a lock whose holds all expire. Their length is that of the TTL, and says nothing about the
-// work.
+// This is the advice for a lock whose holds all expire. Each hold then lasts as long as the TTL, however short the work
+// is, so shortening the work would not help.
 const (
 	checkForRelease text.Safe = "Check first whether the code releases the lock"
 	neverReleased   text.Safe = "Each hold that was seen to end has expired, so clients wait for its whole TTL, " +
@@ -138,11 +138,12 @@ func (c Case) seemsNeverReleased() bool {
 	return c.onlyExpiries() > 1 && willExpire && c.Holder.WaitsFor == ""
 }
 
-// A lock that keeps clients waiting is a suspect. It stays one if that hold expires during the run, so that a longer
-// run does not report less than a shorter one.
+// A lock that keeps clients waiting is a suspect. It remains a suspect even if the blocking hold expires during the
+// run. Otherwise a long run would omit a lock that a shorter run reports.
 
-// hadBlockingHold reports whether a hold has expired during the run, after it had kept clients retrying for long. Holds
-// with a constant value do not count, since a rate limiter's key looks like that.
+// hadBlockingHold reports whether a hold has expired during the run, after it had kept clients retrying for long. A
+// hold whose value is a constant such as 1 does not count, since a rate limiter's key also refuses clients until it
+// expires.
 func (s *Survey) hadBlockingHold(c Case) bool {
 	l := c.Lock
 	sampled := s.Samples[l.ID.Key]

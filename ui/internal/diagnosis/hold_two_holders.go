@@ -8,8 +8,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// This file has the signs of two holders at once, which is called an overlap. Such signs come and go, so a run that
-// sees none does not refute an earlier run.
+// This file has the signs of two holders at once, which is called an overlap. An overlap is visible only while it
+// happens, so a run that sees none does not prove that an overlap found by an earlier run has been fixed.
 
 // showsOverlap reports whether this run has seen two holders, or a fault that would have allowed a second one.
 func (c Case) showsOverlap() bool {
@@ -26,8 +26,8 @@ func (s *Survey) Overlaps() (keys []string) {
 	return keys
 }
 
-// recallOverlap makes the named lock a suspect if an earlier run has seen an overlap. It is no problem, since the
-// second holder may have been stopped since.
+// recallOverlap makes the named lock a suspect if an earlier run has seen it at risk of two holders. It does not make
+// the lock a problem, since the second holder may have been stopped after that run.
 func (s *Survey) recallOverlap() {
 	c := s.Asked
 	if s.EarlierOverlap.IsZero() || c.Class() == Problem || c.Lock.Muted {

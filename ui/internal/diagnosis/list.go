@@ -31,15 +31,16 @@ type Row struct {
 // rowGroup identifies the locks that one row may stand for.
 type rowGroup struct {
 	ofKey  string
-	ofName string // the keys of all advisory locks are in one group
+	ofName string // the group of its [KnownName]; the numeric keys of advisory locks all have the same ofKey
 }
 
 func (s *Survey) rowGroupOf(l *inspect.Lock) rowGroup {
 	return rowGroup{ofKey: s.groupOf(l), ofName: dialect.GroupOf(KnownName(l))}
 }
 
-// Alike splits locks into sets that can share a row: those of one group with the same problem or the same suspicion. It
-// keeps their order. Of a leak it keeps only the lock that stands for it.
+// Alike splits locks into sets that can share a row of a table: those of one group with the same problem or the same
+// suspicion. It keeps their order. A leak is represented by its one lock with the status LEAK; its other locks are
+// dropped.
 func (s *Survey) Alike(cases []*Case) (sets [][]*Case) {
 	type kind struct {
 		group     rowGroup
@@ -77,8 +78,9 @@ func (w Writer) ProblemList(sets [][]*Case) List {
 }
 
 // SuspectList returns the table of suspects, with the headline as its title. sets is [Survey.Alike] of the suspects,
-// and must not be empty. Quiet, renewed and young locks are common on a healthy system, so they get one row for a
-// group, and each of these kinds at most few rows. Up to spare groups of quiet locks get a second row.
+// and must not be empty. [Quiet], [Renewing] and [Young] suspects are common on a healthy system, so each of their sets
+// gets only one row, and the parameter few limits the rows of each of these three kinds. The parameter spare is how
+// many Quiet sets may get a second row, for their lock that expires first.
 func (s *Survey) SuspectList(w Writer, sets [][]*Case, few, spare int) (list List) {
 	const mostRows, mostOfGroup = 20, 3
 	var rows [NoSuspicion]int
@@ -102,8 +104,9 @@ func (s *Survey) SuspectList(w Writer, sets [][]*Case, few, spare int) (list Lis
 	return list
 }
 
-// suspectStep is the step after the table of suspects. It names the first one only if the evidence singles it out. It
-// is zero if the answer has a better command.
+// suspectStep is the step after the table of suspects, which suggests dlock why KEY. The command has the key of the
+// first suspect only if the evidence points to that lock. The step is zero if the answer has a more useful command,
+// such as one that finishes the scan.
 func (s *Survey) suspectStep(w Writer) Step {
 	first := s.Suspects[0]
 	outlastsOthers := func(c *Case) bool { return c.OutlastsSimilar }
@@ -116,7 +119,7 @@ func (s *Survey) suspectStep(w Writer) Step {
 	switch {
 	case isCommon && len(s.Rows.Suspects()) > 0, (isCommon || yieldsToScan) && s.canFindMoreLocks(w):
 		return Step{}
-	case isCommon && len(s.Suspects) > 1, mayBeLeader: // a command for a leader could get it stopped
+	case isCommon && len(s.Suspects) > 1, mayBeLeader: // naming a healthy leader might lead the user to stop it
 		return Step{Lead: "If you know that work is stuck behind one:", Commands: w.Why("KEY")}
 	case len(s.Suspects) == 1:
 		return w.askAbout(*first, "this lock")
@@ -197,14 +200,15 @@ func statusCell(c Case, d lockdesc.Description) text.Safe {
 	return d.StatusCell()
 }
 
-// holderCell is the cell for the HOLDER column. It has the names that dlock ls shows, and the holder's state if that is
-// a warning sign. If no holder has a name or a masked value, it has only the state.
+// holderCell is the cell for the HOLDER column. It has the holders' names as dlock ls shows them, followed by a state
+// such as "(idle)" if the holder is idle, waiting or stopped. If no holder has a name or a masked value, the cell is
+// only the state.
 func (w Writer) holderCell(c Case, holders lockdesc.Holders) text.Safe {
 	h := c.Holder
 	names := holders.Cell(w.format())
 	switch {
 	case holders.Any(lockdesc.Client.IsKnown):
-	case c.SoleWinner != "": // the trace has not attributed the hold of the last poll
+	case c.SoleWinner != "": // the present holder is unknown, so name the client that keeps winning
 		return lockdesc.LastLabel + text.Clean(c.SoleWinner)
 	case !holders.First().Masked:
 		return holderState(h)

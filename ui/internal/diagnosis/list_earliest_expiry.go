@@ -5,12 +5,13 @@ import (
 	"time"
 )
 
-// Each refused attempt resets a key's idle time, so the lock that blocks work can seem the youngest of its group. Only
-// its earlier expiry then shows its age. This file gives such a lock a second row for its group. It does not get the
-// first row, since the TTLs in a group may differ.
+// A hold's age is often estimated from the key's idle time, which each refused attempt resets. The lock that blocks
+// work can therefore seem the youngest of its group, and get no row. Its early expiry still suggests that it is old, so
+// this file gives the group a second row for the lock that expires first. That lock does not replace the first row,
+// since it may simply have had a shorter TTL.
 
-// hidesEarlierExpiry reports whether some lock of a set expires well before the set's first lock, which is the one with
-// a row.
+// hidesEarlierExpiry reports whether some lock in set expires at least a minute before set[0]. The table normally shows
+// only set[0].
 func hidesEarlierExpiry(set []*Case) bool {
 	const leastLead = time.Minute
 	first := set[0].Lock.Expiry.At

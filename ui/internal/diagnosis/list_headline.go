@@ -57,8 +57,8 @@ func (s *Survey) headlineOfRun() text.Safe {
 	return noProblem + " was seen on " + words.Plural(s.Checked, "lock", "locks") + w.butLittleTraced() + "."
 }
 
-// noCauseFound opens a headline about things that most healthy systems have, such as leaders. Without it a reader would
-// take those for the cause.
+// noCauseFound is a sentence such as "No cause was found in 15s." It opens the headline if the answer lists only things
+// that most healthy systems have, such as leaders, so that a reader does not blame those for the stuck work.
 func (s *Survey) noCauseFound(followsWarning bool) text.Safe {
 	length := text.Brief(s.Elapsed())
 	if s.HasOnePoll() {
@@ -110,7 +110,8 @@ func renewedFact(locks text.Safe, n int) text.Safe {
 }
 
 func cannotSeeHoldersOf(cases []*Case) text.Safe {
-	// A lock that ends with its session shows that this session still exists.
+	// A lock with Habits.Session is freed when its holder's session ends. Since it is still held, that session is
+	// alive.
 	isAlive := func(c *Case) bool { return c.Holder.Alive() || c.Lock.Habits.Session }
 	return cannotSeeHolders(len(cases), slices.ContainsFunc(cases, isAlive))
 }
@@ -118,8 +119,8 @@ func cannotSeeHoldersOf(cases []*Case) text.Safe {
 // suspectsOnlyLeaders reports whether there are suspects, and each is a [Case.isPlainLeader].
 func (s *Survey) suspectsOnlyLeaders() bool { return s.suspectsOnly(Case.isPlainLeader) }
 
-// hasOnlyUnlikelySuspects reports whether each suspect is a leader, or a possible lock that is listed only because it
-// stays.
+// hasOnlyUnlikelySuspects reports whether each suspect is either a leader's lock, or a key that may be data and is
+// listed only because it has existed for long.
 func (s *Survey) hasOnlyUnlikelySuspects() bool {
 	return s.suspectsOnly(func(c Case) bool { return c.isPlainLeader() || c.isQuiet() && !c.Lock.IsCertain() && !c.isUnusual() })
 }
@@ -131,8 +132,8 @@ func (s *Survey) suspectsOnly(meets func(Case) bool) bool {
 
 // isPlainLeader reports whether a lock is renewed on time, with no sign that it should have ended.
 func (c Case) isPlainLeader() bool {
-	// A leaked watchdog renews on time too, so a queue may be blocked work. Only an election's queue is known to
-	// consist of standbys.
+	// Timely renewals may also come from a watchdog that was never stopped, so queued waiters may be blocked work. They
+	// are known to be mere standbys only if the lock is a leader election.
 	mayBlockWork := c.Demand.Queued && c.Lock.Kind != dialect.Election
 	return c.isRenewingLeader() && c.Holder.Renews() && !c.isUnusual() && !mayBlockWork
 }

@@ -48,7 +48,7 @@ func (c Case) Note() text.Safe {
 		return c.ageNote()
 	case c.Standing == inspect.WithinLimit && c.Suspicion == Young:
 		return noteWithinLimit
-	case c.losesHolds() && c.TakenOver: // its deadline is in its value, so it has no TTL by design
+	case c.losesHolds() && c.TakenOver: // before "no TTL": a GETSET lock keeps its deadline in its value
 		return noteTakenOver
 	case c.LacksTTL, neverExpires:
 		return NoteNoTTL

@@ -15,20 +15,23 @@ import (
 // An answer without a problem also has a table of the locks that stay held, but are no suspects. The stuck lock may be
 // among them, since a trace misses waiters that only read it, increment it or try it rarely.
 
-// staysHeld reports whether a key belongs in that table. The caller has ruled out all other lists.
+// staysHeld reports whether a key belongs in the table of locks that are still held. The caller has checked that it is
+// no problem, suspect or guess.
 func (s *Survey) staysHeld(c Case) bool {
 	l := c.Lock
 	mayBeLock := l.Companion == nil && !l.Has(inspect.Data)
 	switch {
 	case s.Asked != nil, l.State != inspect.Held, l.Muted, !mayBeLock:
 		return false
-	case s.beganMeanwhile(c): // waiters that increment a lock make each value look like a new hold
+	case s.beganMeanwhile(c):
+		// The hold may only seem new: if waiters try the lock with INCR, each new value looks like a new hold.
 		return c.seemsIncremented() && !c.FreesItself
 	}
 	return c.isOld(s.At) || l.Expiry.Never
 }
 
-// hasPossibleLocks reports whether some key stays that may be data or a lock, and is no suspect.
+// hasPossibleLocks reports whether the survey has a long-lived key that is not a suspect, and may be either data or a
+// lock.
 func (s *Survey) hasPossibleLocks() bool {
 	return len(s.guessed) > 0 || slices.ContainsFunc(s.OtherHolds, func(l *inspect.Lock) bool { return !l.IsCertain() })
 }
@@ -54,8 +57,8 @@ const (
 	priorityOther rowPriority = iota
 	// priorityChanging is for a key whose value keeps changing. It has no age, and would otherwise come last.
 	priorityChanging
-	// priorityYoungest is for the youngest possible lock that has an age. The most recently used keys may seem new only
-	// because a read has reset their idle time.
+	// priorityYoungest is for the youngest possible lock whose age is above zero. The very newest keys get
+	// priorityRecent, but may be old data whose idle time a read has just reset.
 	priorityYoungest
 	priorityCertain
 	priorityRecent
@@ -70,8 +73,8 @@ type heldKey struct {
 	isGuess, renews, changesValue bool
 }
 
-// heldRank orders the rows by how certain it is that a key is a lock. It counts before the age, since old flags would
-// otherwise hide a dead lock.
+// heldRank orders the rows by how certain it is that a key is a lock. Rows are sorted by rank first and by age second.
+// Otherwise old data keys, such as feature flags, would come before a dead holder's lock.
 type heldRank int
 
 const (
@@ -84,7 +87,8 @@ func (a heldKey) compare(b heldKey) int {
 	return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.age, a.age), cmp.Compare(a.lock.ID.Key, b.lock.ID.Key))
 }
 
-// Held returns the keys for that table. It is empty if the survey has a problem, or is about a named lock.
+// Held returns the keys for the table of locks that are still held, but not seen to block work. It is empty if the
+// survey has a problem, or is about a named lock.
 func (s *Survey) Held() Held {
 	if s.Count() > 0 {
 		return nil
@@ -203,7 +207,7 @@ func (g *heldGroup) row(w Writer) Row {
 	row.Others = len(g.keys) - 1
 	row.Note = g.first.rowNote(w.Snapshot.At)
 	if g.first.changesValue {
-		row.Age = "?" // only that of the last value is known
+		row.Age = "?" // dlock knows only when the value last changed, not when the hold began
 	}
 	return row
 }
@@ -247,8 +251,8 @@ func (h Held) Keys(now time.Time) (all []HeldKey) {
 	return all
 }
 
-// The rest of this file has the line after the table. It names the likeliest possible locks that have no row, since old
-// flags and healthy locks can take all rows.
+// The rest of this file has the line "and N more, such as …" after the table. It names the likeliest possible locks
+// that have no row, since old data keys and healthy locks can fill the table.
 
 // HeldRest is about the groups that have no row in the table of held locks.
 type HeldRest struct {

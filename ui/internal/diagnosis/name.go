@@ -11,11 +11,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// Logs and code show a lock's name without the prefix that its library adds. The record that the lock guards often has
-// the same name as its key. This file decides which locks the user means by such a name.
+// Logs and code often call a lock order:42, while its library stores it as lock:order:42. The key order:42 may exist
+// too, and have the data that the lock guards. This file decides which locks the user means by such a name.
 
-// ByName returns the survey of the locks that the named key stands for, or s itself if there are none.
-// lastOverlap gives [Run.EarlierOverlap] for a key.
+// ByName returns the survey of the locks that the user probably means by the named key, such as lock:order:42 for
+// order:42. It returns s itself if there are none. lastOverlap gives [Run.EarlierOverlap] for a key.
 func (s *Survey) ByName(lastOverlap func(key string) time.Time) *Survey {
 	matches := s.meantLocks()
 	if len(matches) == 0 {
@@ -32,13 +32,14 @@ func (s *Survey) ByName(lastOverlap func(key string) time.Time) *Survey {
 	return NewSurvey(s.Snapshot, run, s.assess)
 }
 
-// meantLocks returns the locks that the user probably means instead of the named key. If that key may exist, only its
-// own lock counts, and only if it may be stuck, since the user may have meant the key after all.
+// meantLocks returns the locks that the user probably means instead of the named key. If that key is unused, they are
+// the locks whose keys contain it. If it may exist as data, the user may have meant it after all, so a lock is returned
+// only if its key adds just "lock" to the name, as in lock:NAME, and it may be stuck.
 func (s *Survey) meantLocks() []Case {
 	switch {
 	case s.isUnusedKey():
 		return s.preferSeparated(s.locksWithName())
-	case s.mayNameRecord() && !s.IsInOtherDatabase(): // a key in another database keeps its own exit code
+	case s.mayNameRecord() && !s.IsInOtherDatabase(): // if it is there, the answer must say so instead
 		hasOtherWord := func(c Case) bool { return !isOwnLock(c.Lock.ID.Key, s.Keys[0]) }
 		meant := s.preferSeparated(slices.DeleteFunc(s.locksWithName(), hasOtherWord))
 		return slices.DeleteFunc(meant, func(c Case) bool { return !c.isWorthNaming() })
@@ -66,8 +67,9 @@ func (s *Survey) preferSeparated(locks []Case) []Case {
 	return separated
 }
 
-// beforeJoinedMatch returns the survey of the key as it was typed if its only matches lack a separator, as lockNAME
-// does. Otherwise it returns s. The caller then keeps searching for a better match.
+// beforeJoinedMatch undoes [Survey.ByName] if that has matched only keys without a separator, such as lockNAME: it
+// returns the survey of the key as it was typed. The caller then keeps searching for a better match, such as lock:NAME.
+// Otherwise it returns s.
 func (s *Survey) beforeJoinedMatch() *Survey {
 	if s.Literal != nil && HasJoinedName(s.Matches[0].Lock.ID.Key, s.Literal.Keys[0]) {
 		return s.Literal
@@ -109,7 +111,8 @@ func (s *Survey) UnscannedLockKeys() []string {
 	return slices.DeleteFunc(usualLockKeys(typed.Keys[0]), s.isPolled)
 }
 
-// SeeksScannedLock reports whether the named key is unused, and a scanned key with its name could become the answer.
+// SeeksScannedLock reports whether the named key is unused, so that the answer would switch to a key such as lock:NAME
+// if the scan found one.
 func (s *Survey) SeeksScannedLock() bool { return s.beforeJoinedMatch().namesNothing() }
 
 func (s *Survey) isPolled(key string) bool { return slices.ContainsFunc(s.Locks, hasKey(key)) }
@@ -134,7 +137,8 @@ func (s *Survey) isUnusedHere() bool {
 func (s *Survey) mayBeMeant(l *inspect.Lock) bool {
 	name := s.Keys[0]
 	hasName := HasName(l.ID.Key, name) || HasName(KnownName(l), name) || addsLockWithin(l.ID.Key, name)
-	// A key such as locksmith may be data with a random value, so resembling a cron job's lock is not enough.
+	// For the name smith, the key locksmith may be mere data. A match without a separator therefore needs a key that is
+	// certainly a lock, or whose name really has a word such as "lock".
 	isJoined := HasJoinedName(l.ID.Key, name) && (l.IsCertain() || dialect.SaysLock(l.ID.Key))
 	if !hasName && !isJoined {
 		return false
@@ -215,7 +219,8 @@ func (s *Survey) WithSameName(w Writer, own []Step) []Step {
 	return steps
 }
 
-// sameName is the step that points to the locks whose keys contain the named key. It is zero if there are none.
+// sameName is the step that suggests dlock why for the locks whose keys contain the named key. It is zero if there are
+// none, or if the named key is clearly a lock itself.
 func (s *Survey) sameName(w Writer) Step {
 	const mostNamed = 3
 	c := s.Asked

@@ -6,8 +6,9 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// A log, a report or an alert may have only the masked form of a key. This file finds the key by the hashes in that
-// form. It does not apply the rules for masks, since another version of dlock may have written the log.
+// dlock masks the parts of a key that may be secret, as in session:sha256:HASH, so a log, a report or an alert may have
+// only that form. This file finds the real key by hashing its parts and comparing the hashes. It does not simply mask
+// each key and compare the results, since the dlock version that wrote the log may have masked other parts.
 
 // maskLength is the length of a mask, which is "sha256:" and a hash.
 var maskLength = len("sha256:") + len(dialect.HashOf(""))
@@ -24,7 +25,7 @@ func PlainParts(name string) (parts []string) {
 	}
 }
 
-// StandsFor reports whether a name is a key, or that key with hashes in place of some parts.
+// StandsFor reports whether name equals key, or is key with some parts replaced by their hashes.
 func StandsFor(name, key string) bool {
 	plain, isMasked := dialect.BeforeMask(name)
 	if !isMasked {
@@ -44,8 +45,8 @@ func StandsFor(name, key string) bool {
 		return hasEnd && isHidden(part)
 	}
 
-	// Each possible end of the masked part costs a hash. The limit bounds that work, since clients choose the length of
-	// a key.
+	// The length of the masked part is unknown, so the loop tries each length, which may need one hash each. The limit
+	// keeps a very long key from making this slow.
 	const longestInnerPart = 1024
 	for end := range min(len(rest), longestInnerPart) {
 		if strings.HasPrefix(rest[end:], next) && isHidden(rest[:end]) && StandsFor(after, rest[end:]) {

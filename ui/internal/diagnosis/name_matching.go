@@ -9,7 +9,8 @@ import (
 
 // This file compares a resource's name with keys.
 
-// HasName reports whether a key contains a name as whole segments.
+// HasName reports whether key contains name, and not just within a longer word or number: lock:order:4 has the name
+// order:4, but lock:order:42 does not.
 func HasName(key, name string) bool { return hasNameFrom(key, name, 0) }
 
 // HasPrefixedName is [HasName], but ignores a match at the very start of the key.
@@ -27,8 +28,8 @@ func hasNameFrom(key, name string, first int) bool {
 	return false
 }
 
-// HasJoinedName reports whether a key is "lock" or "locks" and then a name with no separator, as dogpile.cache's
-// _lockNAME is. The reverse order does not count, since deadlock is not the lock of dead.
+// HasJoinedName reports whether a key is "lock" or "locks" followed by a name with no separator, like dogpile.cache's
+// _lockNAME. NAMElock does not count, or the key "deadlock" would be taken for the lock of "dead".
 func HasJoinedName(key, name string) bool {
 	prefix, endsInName := strings.CutSuffix(key, name)
 	if !endsInName || !isOnlyLock(prefix) || isBoundary(key, len(prefix)) {
@@ -37,8 +38,8 @@ func HasJoinedName(key, name string) bool {
 	return !continuesWord(prefix, name)
 }
 
-// continuesWord reports whether the first letters of a name only complete a form of the word lock. The key locks:7 is
-// the lock of 7 and not of s:7, and lockout:7 is not that of out:7.
+// continuesWord reports whether prefix and the first letters of name together spell a word such as "locks" or
+// "lockout". The key "lockout:7", for example, must not be read as "lock" followed by the name "out:7".
 func continuesWord(prefix, name string) bool {
 	isOther := func(r rune) bool { return !unicode.IsLetter(r) }
 	rest := strings.TrimLeftFunc(name, unicode.IsLetter)
@@ -67,8 +68,8 @@ func joinsDigits(key string, i int) bool {
 	return unicode.IsDigit(rune(key[i-1])) && unicode.IsDigit(rune(key[i+1]))
 }
 
-// isOwnLock reports whether a key adds only "lock" or "locks" to a name. With any other word it may belong to another
-// resource: lock:crm:import need not be the lock of import.
+// isOwnLock reports whether a key adds only "lock" or "locks" to a name, as "lock:import" does to "import". A key with
+// any further word, such as "lock:crm:import", may guard another resource.
 func isOwnLock(key, name string) bool {
 	for start := range len(key) {
 		after, hasName := strings.CutPrefix(key[start:], name)

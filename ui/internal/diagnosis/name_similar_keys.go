@@ -11,8 +11,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// This file orders the keys that contain the name that the user has given, the likeliest lock first. Polled locks and
-// keys that were only scanned share that order.
+// This file orders the keys that contain the name that the user has given, the likeliest lock first. One ranking covers
+// both the polled locks and the keys of which the scan has seen only the name.
 
 // MostSimilar is how many keys a [Ranking] keeps.
 const MostSimilar = 8
@@ -25,8 +25,8 @@ type Ranking struct {
 
 type rankedKey struct {
 	key        string
-	mayBeLock  bool // by its name, its content or its use
-	hasName    bool // as whole segments, and not within a longer word or ID
+	mayBeLock  bool // the key's name, content or use suggests a lock
+	hasName    bool // the key contains Ranking.Name, and not just within a longer word or ID
 	mayBeStuck bool
 }
 
@@ -120,8 +120,8 @@ func (s *Survey) OtherKeys(w Writer) Step {
 		step.Advice += " " + words.Verb(len(others), "It", "The first") + " may be stuck."
 	}
 
-	// A reader in a hurry copies the last command. This step gets none if the answer has one for a lock that may be
-	// stuck.
+	// A user in a hurry runs the last command of the answer. This step comes last, so it gets no command if the answer
+	// already has a command for a lock that may be stuck.
 	hasBetterCommand := s.Literal == nil || s.Count() > 0 || slices.ContainsFunc(s.Matches, Case.isWorthNaming)
 	if first.mayBeLock && !hasBetterCommand {
 		step.Lead = "To check " + words.Verb(len(others), "it", "the first") + ":"
@@ -130,8 +130,8 @@ func (s *Survey) OtherKeys(w Writer) Step {
 	return step
 }
 
-// hiddenKeys returns the keys for [Survey.OtherKeys]. It leaves out data if the answer has a problem or is about a
-// record, since it would only distract there.
+// hiddenKeys returns the keys that contain the typed name, and that the answer does not mention otherwise. Keys that
+// look like data are included only if the typed key is missing and there is no problem; otherwise they would distract.
 func (s *Survey) hiddenKeys() []rankedKey {
 	typed, answered := s.Literal, s.Matches
 	if s.Literal == nil {

@@ -87,8 +87,8 @@ func (c Case) isRenewingLeader() bool {
 	return c.Suspicion == Renewing && c.Usual.Released == 0 && c.Lock.Stated == nil
 }
 
-// mayBeMeantToStay reports whether a key is listed only because it stays, and may be data or is one of many in its
-// group.
+// mayBeMeantToStay reports whether a key is listed only for being held long, which may well be intended: the key may be
+// data, or many keys of its group are held as long.
 func (c Case) mayBeMeantToStay() bool {
 	const many = 5
 	return c.isQuiet() && !c.OutlastsSimilar && (!c.Lock.IsCertain() || c.quietInGroup >= many)
@@ -101,8 +101,8 @@ func (c Case) isUnusual() bool { return c.Suspicion == Unusual || c.OutlastsSimi
 // not be due yet.
 func (c Case) isUnrenewed() bool { return !c.Holder.Renews() && c.Suspicion != Young }
 
-// isWanted reports whether clients wait for the lock. Attempts on a quiet lock do not count, since they come from the
-// hosts of a cron job that lost the race for it.
+// isWanted reports whether clients wait for the lock. It is false for a [Quiet] lock even after refused attempts. Those
+// typically come from the other hosts of a cron job, which try once and do not wait.
 func (c Case) isWanted() bool { return c.Demand.Any() && !c.isQuiet() }
 
 func (c Case) rankedDemand() inspect.Demand {
@@ -122,8 +122,8 @@ func compareAges(a, b Case) int {
 	return cmp.Compare(aSince.Unix(), bSince.Unix())
 }
 
-// oldSince is when the hold began, or zero if that was less than youngFor ago. So short an age mostly shows only when
-// the scan found the key.
+// oldSince is when the hold began, or zero if that was less than youngFor ago. Such a recent time is usually just when
+// the scan found the key, and must not decide the order.
 func (c Case) oldSince() time.Time {
 	if c.at.Sub(c.Age.Since()) < youngFor {
 		return time.Time{}
@@ -139,8 +139,8 @@ func firstIf(isFirst bool) int {
 	return 1
 }
 
-// sortCases sorts by [Compare], which is slow. Most cases of a long list differ only in their age and key, and a stable
-// sort of a list in that order needs few comparisons.
+// sortCases sorts by [Compare], which is slow. It therefore first sorts cheaply by age and key. Most cases of a long
+// list differ in nothing else, so the second sort finds them nearly in order, and calls Compare far less often.
 func sortCases(cases []*Case) {
 	slices.SortFunc(cases, func(a, b *Case) int {
 		return cmp.Or(compareAges(*a, *b), strings.Compare(a.Lock.ID.Key, b.Lock.ID.Key))

@@ -21,13 +21,15 @@ const (
 	Quiet
 	// Renewing means that the holder renews the lock, with no sign that it should have finished.
 	Renewing
-	// Young replaces Wanted or Quiet if it is too early to tell: the hold is younger than youngFor in a group without
-	// history, or expires soon unless it is renewed. A lock with a queue of waiters stays Wanted.
+	// Young replaces Wanted or Quiet if it is too early to tell. Either the hold is younger than youngFor and its
+	// group's usual hold time is unknown, or the lock expires soon unless it is renewed. A lock with a queue of waiters
+	// stays Wanted.
 	Young
 	NoSuspicion
 )
 
-// youngFor is for how long a hold is taken for a running job, unless its group shows otherwise.
+// youngFor is the age up to which a hold is assumed to belong to a running job, unless holds in its group are known to
+// be shorter.
 const youngFor = time.Minute
 
 // Kind is the value of "kind" in docs/why.schema.json.
@@ -84,8 +86,8 @@ func (c Case) suspicionAt(now time.Time) Suspicion {
 	return Wanted
 }
 
-// seemsYoung reports whether the hold is younger than youngFor, by its age or by a timestamp in its value. The age
-// ignores that timestamp if the holder's clock is even slightly ahead.
+// seemsYoung reports whether the hold is younger than youngFor, according to c.Age or to a timestamp in the lock's
+// value. The timestamp needs its own check, since c.Age discards it if the holder's clock is even slightly ahead.
 func (c Case) seemsYoung(now time.Time) bool {
 	holder, _ := c.Lock.Holder()
 	isJustAhead := holder.Since.After(c.Lock.HeldSince) && holder.Since.Sub(c.Lock.HeldSince) < inspect.LongWait
@@ -102,8 +104,9 @@ func (c Case) wouldStayIfAbandoned() bool {
 	return c.keyMayStay() && !c.Holder.Alive() && !hasWorkingSession
 }
 
-// excessAt is the hold's age as a multiple of the longest usual hold, or the time since its last renewal as a multiple
-// of their period. It is zero if neither is unusual.
+// excessAt measures how overdue a hold is, for ordering suspects. It is the larger of two ratios: the hold's age to the
+// longest usual hold, and the time since the last renewal to the renewal period. It is zero unless the hold is
+// unusually long or its renewals have stopped.
 func (c Case) excessAt(now time.Time) (times float64) {
 	const shortest = time.Second // polling cannot time shorter holds
 	if c.Usual.Exceeded {

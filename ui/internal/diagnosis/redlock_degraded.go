@@ -9,10 +9,11 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A lock is degraded if it has a quorum, but no vote to spare. Its case is still classified and ranked by its hold, as
-// on healthy nodes. This file adds the missing votes to that answer.
+// A lock is degraded if it is stored on exactly a quorum of nodes, so that one more failure would lose it. A survey
+// still classifies and ranks such a lock as if all nodes stored it. This file then adds the missing votes to its
+// answer.
 
-// withHoldStatus replaces the status of a lock that is only degraded with that of its hold.
+// withHoldStatus replaces the status DEGRADED with a.Hold, the status that the lock would have if all nodes stored it.
 func withHoldStatus(a inspect.Assessment) inspect.Assessment {
 	if a.Status.Name == inspect.StatusDegraded {
 		a.Status = a.Hold
@@ -25,7 +26,8 @@ func (c Case) IsOnlyDegraded() bool {
 	return c.Copies == inspect.CopiesDegraded && c.Class() != Problem
 }
 
-// WorstStatus is the status that all other commands show, which covers the copies too.
+// WorstStatus is the status that dlock's other commands show for the lock. A survey may have replaced DEGRADED or STRAY
+// in c.Status with another status; this method restores them.
 func (c Case) WorstStatus() inspect.Status {
 	copies := c.Lock.CopyVerdict()
 	isDegraded := copies == inspect.CopiesDegraded && !c.Status.Problem()
@@ -36,14 +38,15 @@ func (c Case) WorstStatus() inspect.Status {
 	return c.Status
 }
 
-// DegradedAdvice is what to do about this number of degraded locks. It mentions leaders, since a lock gets its votes
-// back only with a new hold, and a leader never ends its hold.
+// DegradedAdvice is the advice for degraded locks; locks is their number. A lock regains its missing votes only when it
+// is acquired again. That happens by itself for a job's lock, but a leader keeps its hold, so the advice mentions
+// leaders.
 func DegradedAdvice(locks int) text.Safe {
 	return "Do not restart any node that stores " + words.Verb(locks, "it", "them") + ". Let a leader acquire its lock again."
 }
 
 // SharedDegraded returns the degraded locks that get one verdict together, or nil if they are few. It leaves out the
-// strong suspects, which keep their own verdicts.
+// [Unusual] and [Wanted] suspects, which keep their own verdicts.
 func (s *Survey) SharedDegraded() []*Case {
 	const few = 8
 	shared := slices.DeleteFunc(slices.Clone(s.Degraded), func(c *Case) bool { return c.Suspicion < Quiet })

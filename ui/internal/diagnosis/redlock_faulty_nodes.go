@@ -26,8 +26,9 @@ func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 	return slices.DeleteFunc(all, func(paragraph text.Safe) bool { return paragraph == "" })
 }
 
-// clusterQuarantine words the quarantine of a Cluster's primaries. It is not among the [Survey.Blockers], since the
-// survey cannot tell whether any client waits for its end.
+// clusterQuarantine words the findings that a Cluster's primaries are in quarantine, during which dlock's own lock
+// cannot be acquired on them. These findings are not [Survey.Blockers], since the survey cannot tell whether any client
+// is waiting for the quarantine to end.
 func (s *Survey) clusterQuarantine() (paragraphs []text.Safe) {
 	for _, f := range s.Findings {
 		if f.ID == evidence.FindingQuarantine && s.Target.Topology == inspect.Cluster {
@@ -154,8 +155,9 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 	return sentences
 }
 
-// lostInRestarts lists the nodes whose restart can explain a lock's missing votes. A token without a quorum counts only
-// if those nodes would complete one. Otherwise it is a failed attempt or a stray copy.
+// lostInRestarts lists the nodes that may have lost the lock by restarting. For a token that has no quorum, it lists
+// them only if they and the nodes that still store the token would make a quorum. Any other such token never had a
+// quorum, and is the remains of a failed attempt or a stray copy.
 func lostInRestarts(l *inspect.Lock, age inspect.Age, started inspect.Starts) (nodes []string) {
 	if len(started) == 0 || !l.IsCertain() || l.Hot() {
 		return nil
@@ -177,8 +179,9 @@ func lostInRestarts(l *inspect.Lock, age inspect.Age, started inspect.Starts) (n
 	return slices.Compact(nodes)
 }
 
-// isHeldOnNodeOfSameAge reports whether a held lock is stored on a node that started at about the same time as the
-// given node. The hold has then probably begun after both starts, so no restart has erased it.
+// isHeldOnNodeOfSameAge reports whether a held lock is stored on another node that started at about the same time as
+// the given node. If so, the lock was probably acquired after both had started, and the given node's restart is not why
+// it lacks the lock.
 func isHeldOnNodeOfSameAge(l *inspect.Lock, node string, started inspect.Starts) bool {
 	return l.State == inspect.Held && slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
 		return c.Answer == inspect.AnswerHeld && !started.Precedes(c.Node, node) && !started.Precedes(node, c.Node)

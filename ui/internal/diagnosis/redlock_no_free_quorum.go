@@ -10,8 +10,9 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// With a node down, one token on a minority of the nodes can leave no quorum free. That token may be a dead holder's,
-// or belong to a client that is still waiting for the unreachable node. Only time tells them apart.
+// If one of three nodes is down and a second stores a token, only one node is free, and no other client can get a
+// quorum. The token may be a dead holder's, or belong to a client whose attempt is still waiting for the unreachable
+// node. The only difference that dlock can see is that a dead holder's token stays.
 
 // noFreeQuorum is the sentence about a lock that [Case.lacksFreeQuorum].
 func (c explainedLock) noFreeQuorum() text.Safe {
@@ -29,8 +30,8 @@ func (c explainedLock) noFreeQuorum() text.Safe {
 	return c.key + " cannot be acquired by any client while " + unreachable + ": " + taken + ", so no quorum is free."
 }
 
-// takenSince is since when the lock's present tokens are known to be stored. began is the start of the run. In the live
-// view that is zero, and so is the result for tokens that were already there.
+// takenSince returns the time since which the lock's present tokens are known to be stored. began is the start of the
+// run. The live view has no run and passes zero; the result is then zero if the tokens were there from its first poll.
 func (c Case) takenSince(began time.Time) time.Time {
 	since := began
 	held := c.Lock.HeldSince

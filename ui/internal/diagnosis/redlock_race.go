@@ -8,8 +8,9 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// When clients race for a Redlock, the winner often gets a quorum and no more. That lock is degraded, but nothing is
-// broken and no work is stuck. A survey therefore has only a note about it.
+// When clients race for a Redlock, the winner often gets exactly a quorum, and the loser gets the other nodes. The lock
+// then has the status DEGRADED, but nothing is broken and no work is stuck. A survey therefore only mentions it in
+// [Survey.RaceNote].
 
 // withoutRace makes a degraded lock count as healthy if a race between clients explains its missing votes.
 func (s *Survey) withoutRace(l *inspect.Lock, a inspect.Assessment) inspect.Assessment {
@@ -29,8 +30,8 @@ func (s *Survey) hasHealthyVoters() bool {
 	})
 }
 
-// lacksEveryLock reports whether a node has none of many held locks, as when clients cannot reach it or do not
-// list it. Races are unlikely to be lost on the same node every time.
+// lacksEveryLock reports whether at least five locks are held, and this node stores none of them. Clients then probably
+// cannot reach the node or do not list it, since races would not cost every holder its vote on the same node.
 func (s *Survey) lacksEveryLock(node string) bool {
 	const many = 5
 	lacking := 0
@@ -59,8 +60,8 @@ func (s *Survey) mayHaveLostVote(l *inspect.Lock, age inspect.Age) bool {
 	return slices.ContainsFunc(l.Copies, isBlocked) || slices.ContainsFunc(l.History, isLoss)
 }
 
-// RaceNote names the locks whose missing votes a race may explain, or is "". It mentions a race only if each of
-// them has a vote for another client.
+// RaceNote names the degraded locks whose missing votes a race between clients may explain, or is "". The text blames a
+// race only if, for each of these locks, some node stores another client's token.
 func (s *Survey) RaceNote(v words.Voice) text.Safe {
 	var keys []string
 	cause := text.Safe("Another client has a vote, as after a race.")
@@ -82,8 +83,8 @@ func (s *Survey) RaceNote(v words.Voice) text.Safe {
 		" votes. " + cause + " Do not restart a node during such a hold."
 }
 
-// mayHaveRaced reports whether a lock is degraded only as after a race. It is false for a lock with a [rival], which
-// has its own warning.
+// mayHaveRaced reports whether a lock is degraded, and [Survey.withoutRace] has put that down to a race between
+// clients. It is false for a lock with a [rival], which gets a warning of two holders instead.
 func (s *Survey) mayHaveRaced(l *inspect.Lock) bool {
 	isExplained := l.CopyVerdict() == inspect.CopiesDegraded && s.assess(l).Copies == inspect.CopiesSufficient
 	return isExplained && s.rivalOf(l) == nil

@@ -5,9 +5,9 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// PrimaryAlone is the gap for a list of nodes that has one primary and its replicas, and is otherwise zero. dlock reads
-// such a list as a Redlock, on which no lock has a quorum. It was probably copied from an application's settings, so
-// the step inspects the primary alone.
+// PrimaryAlone is the gap for a user who has given one primary and its replicas as the nodes, probably copied from an
+// application's settings. dlock reads several nodes as a Redlock, and replicas do not vote, so no lock has a quorum.
+// The gap's step repeats the command for the primary alone. The gap is zero for any other list of nodes.
 func (s *Survey) PrimaryAlone(w Writer) Gap {
 	var primaries []int
 	hasReplica := false

@@ -10,8 +10,9 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// dlock may reach all nodes of a Redlock while a client skips some. This file words what a trace shows of that. A plain
-// lock on one node looks the same, so this is no problem. It only makes the lock a suspect, and the answer incomplete.
+// A client may send its attempts to only some nodes of a Redlock, although dlock reaches them all. This file words what
+// a trace shows of such skipped nodes. A client that uses a plain lock on one node on purpose looks the same, so the
+// lock does not count as a problem. At most it becomes a suspect, and the answer is incomplete.
 
 // Skipped is a lock that some clients try without some nodes.
 type Skipped struct {
@@ -22,14 +23,15 @@ type Skipped struct {
 	spare int
 	// needsFailedNode says that some clients have a quorum only if they reach a node that is down or has just restarted.
 	needsFailedNode bool
-	// isShortOfQuorum says that some clients were seen on fewer nodes than a quorum, whatever they do on the others.
+	// isShortOfQuorum says that some clients were seen on fewer nodes than a quorum. They may still reach further nodes
+	// that were not traced.
 	isShortOfQuorum bool
 }
 
 // LacksQuorum reports whether some clients cannot get a quorum.
 func (k *Skipped) LacksQuorum() bool { return k != nil && slices.ContainsFunc(k.Skips, k.Stops) }
 
-// Stops reports whether a skip misses too many nodes for a quorum.
+// Stops reports whether the clients in skip miss so many nodes that the rest are no quorum.
 func (k *Skipped) Stops(skip who.Skip) bool { return len(skip.Missed) > k.spare }
 
 func (k *Skipped) hasDifferentNodes() bool {
@@ -42,8 +44,8 @@ func (k *Skipped) isSuspect() bool {
 	return k.LacksQuorum() || k.hasDifferentNodes() || k != nil && k.needsFailedNode
 }
 
-// ClientsLackQuorum reports whether some clients reach too few nodes for a quorum. Their traced holds were then only
-// attempts.
+// ClientsLackQuorum reports whether some clients reach too few nodes for a quorum. What the trace of one node shows as
+// their holds were then really failed attempts.
 func (c Case) ClientsLackQuorum() bool { return c.skipped.LacksQuorum() }
 
 // addSkipped finds the answer's locks whose clients skip nodes, and adds the suspects among them.
@@ -82,7 +84,8 @@ func (s *Survey) availableTo(skip who.Skip) (nodes int) {
 	return nodes
 }
 
-// skippedLocks returns the named locks, or else one lock for each skip.
+// skippedLocks returns the locks to check for skipped nodes. With a named key, they are the locks that the answer is
+// about. Otherwise they are the most recently tried lock of each [who.Skip].
 func (s *Survey) skippedLocks() (locks []*inspect.Lock) {
 	if s.Asked != nil {
 		return s.answeredLocks()
@@ -96,8 +99,8 @@ func (s *Survey) skippedLocks() (locks []*inspect.Lock) {
 	return locks
 }
 
-// withoutRestarted returns the nodes that a skip misses, except those that have just restarted. Clients may not have
-// reconnected to them yet.
+// withoutRestarted returns skip.Missed without the nodes that have just restarted, since clients may not have
+// reconnected to those yet.
 func (s *Survey) withoutRestarted(skip who.Skip) []string {
 	const longestBackoff = time.Minute
 	started := recentStarts(&s.Snapshot)

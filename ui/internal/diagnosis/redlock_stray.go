@@ -10,9 +10,9 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A stray copy is a token on a minority of a Redlock's nodes, and is normally harmless. But each lock on a shard looks
-// like one, and so does the attempt of a client that reaches no quorum. Only a survey can tell these apart, from the
-// other locks and the trace.
+// A stray copy is a token on a minority of a Redlock's nodes, and is normally harmless. Two real faults look the same:
+// the user has listed independent shards as a Redlock, so that each lock is on one node, or a client cannot reach a
+// quorum. Telling these apart needs the other locks and the trace, so the survey does it.
 
 // withDoubtfulStrays wraps assess so that a stray copy is a problem, with the status PARTIAL, if the nodes may be
 // shards or its clients reach no quorum.

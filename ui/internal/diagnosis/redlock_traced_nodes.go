@@ -22,8 +22,7 @@ func (r Run) TracedNodes() (names []string) {
 	return names
 }
 
-// UncheckedNodes names the nodes of a Redlock for which it is unknown which clients reach them. It leaves out those
-// that are down.
+// UncheckedNodes names the nodes of a Redlock that are up, but of which dlock has not learnt which clients use them.
 func (s *Survey) UncheckedNodes() (names []string) {
 	for i, n := range s.Reach.Nodes {
 		isUp := i < len(s.Target.Nodes) && s.Target.Nodes[i].Up()
@@ -34,8 +33,9 @@ func (s *Survey) UncheckedNodes() (names []string) {
 	return names
 }
 
-// untracedNodes is the gap about the nodes of a Redlock that were not traced. The answer stays complete, since polling
-// reads them. It is incomplete only if the trace had to stay on a node that a lock's clients may not use.
+// untracedNodes is the gap about the nodes of a Redlock that were not traced. It normally sets no Cause, since polling
+// still reads the locks on those nodes. It makes the answer incomplete only if a held lock's waiters could not be seen;
+// see [Run.isOutsideTrace].
 func (s *Survey) untracedNodes() Gap {
 	traced := s.TracedNodes()
 	if len(s.Monitored) > 0 && slices.ContainsFunc(s.longOrAskedHolds(), s.isOutsideTrace) {
@@ -76,8 +76,8 @@ func (s *Survey) longOrAskedHolds() []*inspect.Lock {
 	return locks
 }
 
-// isOutsideTrace reports whether the trace cannot have seen a held lock's clients. Another client's MONITOR has then
-// kept it to nodes on which the lock is neither stored nor tried.
+// isOutsideTrace reports whether the trace cannot have seen a held lock's clients. While another client runs MONITOR on
+// some nodes, dlock traces only those nodes, and this lock is neither stored nor tried on them.
 func (r Run) isOutsideTrace(l *inspect.Lock) bool {
 	if len(r.Monitored) == 0 || len(r.TracedNodes()) == 0 {
 		return false

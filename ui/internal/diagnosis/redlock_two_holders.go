@@ -17,7 +17,8 @@ import (
 // rival is a token without a quorum that may have had one before some nodes restarted.
 type rival struct {
 	lock *inspect.Lock
-	// nodes store the token, and would be a quorum together with the restarted nodes.
+	// The field nodes names the nodes that still store the token, and restarted those that may have lost it. Together
+	// they are a quorum.
 	nodes, restarted []string
 	// leftover is the lock's finding about such a token, whose advice dlock get prints too.
 	leftover *inspect.Finding
@@ -51,8 +52,9 @@ func nodesWithOtherToken(l *inspect.Lock, token string) (nodes []string) {
 	return nodes
 }
 
-// CountVoteProblems counts the degraded locks and those that may have two holders. [Survey.Count] leaves them out,
-// since they stop no work, but they also give the exit code 9. Locks that share a verdict count once.
+// CountVoteProblems counts the degraded locks, and the locks that may have two holders after a node's restart.
+// [Survey.Count] leaves them out, since they stop no work, but they too make dlock why exit with 9. All locks of
+// [Survey.SharedDegraded] together count as one.
 func (s *Survey) CountVoteProblems() int {
 	n := len(s.Degraded) - max(0, len(s.SharedDegraded())-1)
 	if s.Target.Quorum < 2 || s.Asked == nil && !s.isRedlockWithQuorum() {
@@ -116,8 +118,9 @@ func (s *Survey) twoHolders(v words.Voice) text.Safe {
 	return words.Join(" ", s.rivalWarning(first, v), onlyIf(len(rivals) > 1, others))
 }
 
-// listedLocks returns the locks whose warnings belong at the top of the answer. That excludes the lock that an answer
-// about one key explains: its warning is printed beside its steps, since the top can scroll off a small screen.
+// listedLocks returns the locks whose warnings are printed at the top of the answer. If the user has named a key, the
+// lock that the answer explains (s.Cause) is left out. Its warning is printed beside its steps instead, since the top
+// can scroll off a small screen.
 func (s *Survey) listedLocks() (locks []*inspect.Lock) {
 	switch {
 	case s.IsAmbiguous():

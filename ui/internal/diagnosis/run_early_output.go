@@ -7,10 +7,11 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// A verdict has to wait for renewals and waiters, but some facts about a named lock need only one read. This file has
-// those that dlock why prints before its verdict.
+// A verdict takes seconds, since dlock must watch for renewals and waiters. Some facts about a named lock, such as a
+// missing TTL, are known after one read. This file words the facts that dlock why prints early, before its verdict.
 
-// firstReads is the time at the start of a run in which such a fact is printed. After it the verdict is near anyway.
+// firstReads is how long after the start of a run [Survey.FirstFact] may still be printed. Later the verdict itself is
+// about to follow.
 const firstReads = 2 * time.Second
 
 // FirstFact says what is already certain about the named lock's problem, at the start of a run. It is "" otherwise.
@@ -35,8 +36,9 @@ func (s *Survey) FirstFact(w Writer) text.Safe {
 	return w.withDatabase(w.Voice.Key(c.Lock.ID.Key)+fact) + " Checking its clients."
 }
 
-// isSettledByLimit reports whether a hold is past its stated limit, and observing it for longer would add nothing. It
-// must be known that the holder does not renew it, and whether clients want it. A long idle time shows that none does.
+// isSettledByLimit reports whether a hold is past its stated limit, and observing it for longer would add nothing. Two
+// things must be known: that the holder does not renew the lock, and whether clients want it. A long idle time shows
+// that no client wants it, since each attempt resets the idle time.
 func (c Case) isSettledByLimit() bool {
 	isUntouched := c.Lock.Idle.Value >= inspect.LongWait
 	isUnrenewed := c.Holder.Renewal == inspect.RenewalAbsent || c.Holder.Renewal == inspect.RenewalStopped

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// shortest is the least length of a run on Redis, in which the first samples can show clients that poll. The other
-	// stores report their waiters, so shortestInStore is less.
+	// shortest is the least length of a run on Redis, which lets the first MONITOR samples catch clients that retry.
+	// Other stores list their waiters directly, so a run on them needs only shortestInStore.
 	shortest, shortestInStore = 3 * time.Second, time.Second
 	// slowRetry is how long to wait for a client that tries every five seconds.
 	slowRetry = 6500 * time.Millisecond
-	// unusedForLong is the idle time from which a run does not wait for a lock's next client. A whole run is this
-	// long, and would probably miss a client that tries less often.
+	// unusedForLong is the idle time above which a run stops waiting for a client to try the lock. It equals the normal
+	// length of a run, which would probably miss a client that tries less often than this.
 	unusedForLong = 15 * time.Second
 )
 
@@ -38,7 +38,8 @@ func (s *Survey) IsSettled() bool {
 func (s *Survey) mayChange(c Case) bool {
 	l := c.Lock
 	name := c.Status.Name
-	// A queue shows its length only over time, so no contended lock is settled early, even if its holds end.
+	// A queue of waiters takes time to show, so a run does not end early while clients contend for a lock, even if that
+	// lock changes hands.
 	isContended := c.Demand.Any() || l.TraceResult != nil && l.TraceResult.FailedAttempts > 0
 	switch {
 	case !l.OnRedis():
@@ -79,8 +80,8 @@ func (c Case) mayBeLeftover() bool {
 	return c.Status.Name == inspect.StatusPartial && c.Lock.OnRedis() && c.Lock.Renewals == 0
 }
 
-// isUnusedForLong reports whether no client has used the lock in this run, or for a while before it. None is then
-// likely to come soon. The idle time shows this, since even a failed attempt resets it.
+// isUnusedForLong reports whether no client has used the lock during this run or shortly before it, so that no client
+// is likely to try it soon. The key's idle time covers the time before the run, since even a failed attempt resets it.
 func (c Case) isUnusedForLong() bool {
 	l := c.Lock
 	isTried := l.TraceResult != nil && l.TraceResult.Acquisitions+l.TraceResult.FailedAttempts > 0
@@ -88,8 +89,9 @@ func (c Case) isUnusedForLong() bool {
 	return l.Idle.Value >= unusedForLong && !isTried && !hasChanged
 }
 
-// LateLeftovers returns the keys of the partial locks that may be harmless leftovers, and are so new that no client may
-// have tried them yet. The run waits for those.
+// LateLeftovers returns the keys of the locks that are on too few nodes for a quorum, and have been so for only a few
+// seconds. Their tokens may be harmless remains of a failed attempt, so the run waits to see whether the next client
+// acquires these locks.
 func (s *Survey) LateLeftovers() (keys []string) {
 	for _, c := range s.Problems {
 		if c.mayBeLeftover() && s.At.Sub(c.takenSince(s.Began)) < inspect.LongWait {
@@ -99,8 +101,9 @@ func (s *Survey) LateLeftovers() (keys []string) {
 	return keys
 }
 
-// The age of a hold is often known only from when the scan found it. For [inspect.LongWait] after that, a dead lock
-// looks like any short hold, and is no suspect yet. Such a hold is found late.
+// Often dlock knows only that a hold is at least as old as the moment when the scan found its key. For
+// [inspect.LongWait] after that moment, a dead holder's lock looks like any short hold, and is not yet a suspect. A
+// hold that is still in this period is called "found late".
 
 // isFoundLate reports whether a hold would be a suspect if it were known to be older.
 func (s *Survey) isFoundLate(c Case) bool {
@@ -115,8 +118,8 @@ func (s *Survey) addFoundLate(c Case) {
 	}
 }
 
-// FoundLate returns the sorted keys of the holds that are worth watching for some more seconds.
-// There are none if the survey has a problem to report.
+// FoundLate returns the sorted keys of the holds that the scan has found only seconds ago, and that will become
+// suspects if they stay. There are none if the user has named a key, or the survey has a problem to report.
 func (s *Survey) FoundLate() []string {
 	if s.Asked != nil || s.Count() > 0 {
 		return nil
@@ -124,8 +127,8 @@ func (s *Survey) FoundLate() []string {
 	return slices.Sorted(slices.Values(s.foundLate))
 }
 
-// lateHolds is the gap about the holds that were found late. The answer stays complete, since a healthy system has such
-// holds too.
+// lateHolds is the gap about the holds of [Survey.FoundLate], which were found too recently to judge. It sets no Cause;
+// otherwise dlock why would exit with 8 on a healthy system, which has such holds too.
 func (s *Survey) lateHolds(w Writer) Gap {
 	const mostNamed = 3
 	keys := s.FoundLate()

@@ -18,12 +18,13 @@ type Pair struct {
 	// Other is the database that this answer is not about. No step of the answer refers to it, since the run checks it
 	// anyway.
 	Other int
-	// IsOptional says that the answer about the first database was complete. Gaps in the second one then do not make
-	// the run incomplete, so that a script's check of a healthy system passes.
+	// IsOptional is set for the second database if the answer about the first was complete. Gaps in the second answer
+	// then set no Cause, so that a script that checks a healthy system does not get the exit code 8.
 	IsOptional bool
 }
 
-// NextDatabase returns the likeliest other database, if this one has nothing that explains stuck work.
+// NextDatabase returns the other database that most likely has the stuck lock, if the inspected database has nothing
+// that explains stuck work.
 func (s *Survey) NextDatabase() (db int, exists bool) {
 	hasDatabases := s.Target.OnRedis() && s.Target.Topology != evidence.Cluster
 	mayGoOn := !s.NamesDatabase && s.Pair == nil && !s.Interrupted && !s.Stalled
@@ -35,7 +36,7 @@ func (s *Survey) NextDatabase() (db int, exists bool) {
 	}
 
 	others := slices.Clone(s.Target.Databases)
-	for _, number := range s.RetriedIn { // polling may not have listed a new one yet
+	for _, number := range s.RetriedIn { // a newly used database may not be in Target.Databases yet
 		if !slices.ContainsFunc(others, hasNumber(number)) {
 			others = append(others, inspect.Database{Number: number})
 		}
@@ -59,12 +60,13 @@ func (s *Survey) hasLikelyCause() bool {
 	return s.Count()+s.CountVoteProblems() > 0 || slices.ContainsFunc(s.Suspects, isStrong)
 }
 
-// lacksName reports whether the named key is neither held nor used here, and stands for no lock that may be stuck.
+// lacksName reports whether the named key is neither held nor used in this database, and no lock that may be stuck has
+// that name in its key.
 func (s *Survey) lacksName() bool {
 	return s.Literal == nil && s.isUnusedHere() && !slices.ContainsFunc(s.locksWithName(), Case.isWorthNaming)
 }
 
-// compareDatabases puts the likeliest first.
+// compareDatabases puts first the database that most likely has the stuck lock.
 func (s *Survey) compareDatabases(a, b inspect.Database) int {
 	hasKey := func(db inspect.Database) bool { return s.Asked != nil && s.hasNamedKey(db) }
 	return cmp.Or(
@@ -90,7 +92,8 @@ func hasNumber(number int) func(inspect.Database) bool {
 	return func(db inspect.Database) bool { return db.Number == number }
 }
 
-// Before returns a copy of the survey, as the first answer of a run that goes on to the database db.
+// Before returns a copy of the survey for a run that will check the database db next. The copy's gaps and steps do not
+// mention db.
 func (s *Survey) Before(db int) *Survey {
 	first := *s
 	first.Pair = &Pair{Other: db}
@@ -107,7 +110,8 @@ func (s *Survey) dropPairedDatabase() {
 	s.RetriedIn = slices.DeleteFunc(slices.Clone(s.RetriedIn), func(number int) bool { return number == s.Pair.Other })
 }
 
-// Outranks reports whether the answer about a second database comes before that about the first.
+// Outranks is called on the survey of a run's second database. It reports whether that survey has found something
+// relevant, so that its answer takes precedence over the first database's.
 func (s *Survey) Outranks() bool {
 	if s.Asked == nil {
 		return s.hasLikelyCause()

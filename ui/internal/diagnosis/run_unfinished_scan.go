@@ -7,10 +7,12 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// In a large keyspace or over a slow link, the scan takes longer than a run. This file has the step that finishes the
-// scan. It also keeps a run that is extended for the scan from raising more alarms than a normal one.
+// In a large keyspace or over a slow link, the scan takes longer than a normal run. This file has the step that
+// finishes the scan. A run may also go on until the scan is done, and this file keeps that extra time from raising
+// alarms that a normal run would not raise.
 
-// LockNamesPercent is how far the scan has come with the names that match its globs or contain "lock".
+// LockNamesPercent is the progress, from 0 to 100, of the scan for keys that match the configured globs or contain
+// "lock".
 func (s *Survey) LockNamesPercent() int {
 	if s.Scan.Passes > 0 {
 		return 100
@@ -40,7 +42,7 @@ func (s *Survey) finishScan(w Writer) Step {
 		return Step{Kind: StepWait, Lead: lead, Commands: w.command("why", s.Globs, w.forOption(until)...), IsLongerRun: true}
 	}
 	allKeys := s.endOfScan(s.Scan.Percent, 0)
-	lockNames := s.endOfScan(s.LockNamesPercent(), inspect.LongWait) // the last lock is watched for that long
+	lockNames := s.endOfScan(s.LockNamesPercent(), inspect.LongWait) // plus time to watch the last lock found
 	switch {
 	case w.canWaitUntil(allKeys):
 		return longer("To scan all keys:", allKeys)

@@ -10,11 +10,12 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A trace does not show that the server has rejected a release, so that looks like a crash or a skipped release. This
-// file adds the server's error counts as a hint. They cover all keys, and raise no alarm.
+// MONITOR does not show errors, so a release that the server has rejected looks like a crashed holder or a skipped
+// release. This file adds the server's error counts to the evidence, as a hint. The counts are for all keys together,
+// and raise no alarm.
 
-// withServerErrors adds the server's errors during the run to the evidence about a hold that was not released. They
-// come second, since a short screen drops the last facts.
+// withServerErrors adds the server's errors during the run to the evidence about a hold that was not released. It
+// inserts them as the second fact, since a short screen drops the last facts.
 func (c explainedLock) withServerErrors(facts []Fact) []Fact {
 	if c.Run.Began.IsZero() || !c.lacksRelease() {
 		return facts

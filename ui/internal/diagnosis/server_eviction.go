@@ -12,10 +12,10 @@ import (
 // An evicted lock looks released, while its holder keeps working. Evictions raise no alarm, since a full cache evicts
 // all the time, mostly without harm. This file only keeps an answer from calling the locks on such a server healthy.
 
-// evictingNodes names the nodes that have evicted keys during the run. It is nil on a Redlock whose other nodes are
-// still a quorum.
+// evictingNodes names the nodes that have evicted keys during the run. It is nil on a Redlock if the nodes without
+// evictions are a quorum.
 func (s *Survey) evictingNodes() (names []string) {
-	var ofLock []string // the shards of a Cluster have different keys
+	var ofLock []string // the named lock's nodes; evictions on a Cluster's other shards do not affect it
 	if s.Asked != nil {
 		for _, c := range s.Asked.Lock.Copies {
 			ofLock = append(ofLock, c.Node)
@@ -33,7 +33,7 @@ func (s *Survey) evictingNodes() (names []string) {
 	return names
 }
 
-// evictionNote is a sentence for the headline, or "".
+// evictionNote is the headline's warning that the server is evicting keys. It is "" if no node was seen to evict any.
 func (s *Survey) evictionNote() text.Safe {
 	nodes := s.evictingNodes()
 	if len(nodes) == 0 {
@@ -49,8 +49,8 @@ func (s *Survey) evictingSubject(nodes []string) text.Safe {
 	return words.Plural(len(nodes), "node is", "nodes are")
 }
 
-// evictions is the gap about locks that may have been evicted. The answer stays complete, since each check on a healthy
-// cache would fail otherwise.
+// evictions is the gap about locks that may have been evicted. It sets no Cause; otherwise dlock why would exit with 8
+// on a healthy cache that evicts keys.
 func (s *Survey) evictions() Gap {
 	nodes := s.evictingNodes()
 	if len(nodes) == 0 || s.Count() > 0 {

@@ -45,8 +45,8 @@ func (c Case) isAboutExpiry() bool {
 	return cause != nil && (cause.ID == evidence.FindingRetaken || cause.ID == evidence.FindingOverrun)
 }
 
-// failoverBehindExpiry is what a failover may have done to an expired hold, if that expiry is the lock's problem. It is
-// NoFailover if a trace has proven an overlap or a bug.
+// failoverBehindExpiry says how a failover may have caused a hold to expire, if that expiry is the lock's problem. It
+// is NoFailover if a trace has proven two holders at once or a bug in the clients.
 func (c Case) failoverBehindExpiry() inspect.FailoverEffect {
 	if !c.isAboutExpiry() || c.hasProvenOverlap() || c.hasConfirmedBug() {
 		return inspect.NoFailover
@@ -65,14 +65,16 @@ func (c explainedLock) expiryInFailover() text.Safe {
 
 // shortAdviceOnFailover is the [explainedLock.shortAdvice] for an expiry that a failover may have caused, or "".
 func (c Case) shortAdviceOnFailover() text.Safe {
-	// Renewals on the old primary explain even an overlap that a trace has proven.
+	// failoverBehindExpiry ignores a failover once a trace has proven two holders. But a holder that kept renewing on
+	// the old primary explains even that, so check for this case first.
 	if c.isAboutExpiry() && c.ExpiryFailover == inspect.RenewedOnOldPrimary {
 		return words.Prose(c.ExpiryFailover.FirstCheck())
 	}
 	return words.Prose(c.failoverBehindExpiry().FirstCheck())
 }
 
-// failoverBehindHold is what a failover may have done to a hold that is reported because it was not released.
+// failoverBehindHold says how a failover may explain a missing release, for a lock that is reported because a hold has
+// stayed or expired. It is NoFailover for any other lock.
 func (c Case) failoverBehindHold() inspect.FailoverEffect {
 	switch {
 	case c.mayStayAfterFailover():
@@ -94,8 +96,9 @@ func (c Case) failoverNote() text.Safe {
 	return ""
 }
 
-// earlierFailover is the fact about a failover before the run. It is only evidence and no part of the verdict, since it
-// may have been months ago. It has no text if the finding about an expiry already names the failover.
+// earlierFailover is the line of evidence about a failover at an unknown time before the run. The verdict does not
+// mention such a failover, since it may have been months ago. The fact has no text if there was no such failover, or if
+// the finding about an expired hold already names it.
 func (c Case) earlierFailover() Fact {
 	isNew := c.failoverBehindHold() == inspect.PossiblyCutOff && c.failoverBehindExpiry() != inspect.PossiblyCutOff
 	return Fact{AboutFailover, onlyIf(isNew, "time unknown; if during the hold, the release may have been lost")}

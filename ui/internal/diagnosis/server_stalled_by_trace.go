@@ -10,8 +10,9 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// A MONITOR sample can stall a server. A client whose attempt times out meanwhile never learns that it was granted, and
-// leaves its token behind. This file keeps an answer from blaming the application for that.
+// A MONITOR sample can stall a server. A client's attempt may then time out, and still be granted when the server
+// resumes. The client does not know that it has the lock, and never releases it. This file keeps an answer from blaming
+// the application for such a lock.
 
 // StallNotice says that a sample has stalled a server.
 func StallNotice(srv who.Server) text.Safe {

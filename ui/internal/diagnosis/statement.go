@@ -70,8 +70,9 @@ func (s *Survey) IsOnlyMissingLeader() bool {
 	return len(s.MissingLeaders) > 0 && s.IsMissing() && len(s.Commands) == 0 && !s.IsAmbiguous()
 }
 
-// statedSuspicion returns the suspicion of a lock with a stated hold limit. It does not apply if there is other
-// evidence against the lock than its age and its waiters.
+// statedSuspicion returns the suspicion of a lock with a stated hold limit. The result applies is false, and the usual
+// rules decide, if there is evidence against the lock besides its age and its waiters, such as renewals that have
+// stopped.
 func (c Case) statedSuspicion() (suspicion Suspicion, applies bool) {
 	isJob := c.Standing == inspect.WithinLimit || c.Standing == inspect.AgeUnknown
 	isDecided := c.Conclusion != inspect.SeemsUndecided && c.Conclusion != inspect.SeemsSuspect
@@ -119,8 +120,9 @@ func (c explainedLock) statedVerdict() text.Safe {
 	return "is held, and any length was stated as normal"
 }
 
-// withStated adds the user's statement about a lock to its evidence. The statement precedes the usual hold time of a
-// job if that is known, and otherwise replaces it.
+// withStated adds the user's statement about a lock, such as its hold limit, to the evidence. The statement replaces
+// the fact "usually". If the statement is about a job and the usual hold time is known, both are kept, the statement
+// first.
 func (c explainedLock) withStated(facts []Fact) []Fact {
 	if c.Lock.Stated == nil || len(facts) == 0 {
 		return facts
@@ -141,7 +143,8 @@ func (c Case) breaksStatement() bool {
 	return c.Standing == inspect.PastLimit || c.Standing == inspect.Lapsed
 }
 
-// matchesOtherLimits reports whether releasing a leak by this glob could also remove locks that may be held for longer.
+// matchesOtherLimits reports whether releasing a leak by this glob and by age could also remove healthy locks, because
+// the user's statements allow some matching locks to be held for longer.
 func (c explainedLock) matchesOtherLimits(glob string) bool {
 	age := c.overdueAge()
 	own := c.Lock.Stated
@@ -151,7 +154,8 @@ func (c explainedLock) matchesOtherLimits(glob string) bool {
 	if own != nil {
 		group := inspect.Statement{Glob: glob}
 		isUnstated := func(s *inspect.Statement) bool { return s == nil }
-		// A stated limit says nothing about the locks that it does not cover.
+		// The release would use this lock's stated limit as its age. That is unsafe if the glob also matches locks to
+		// which this limit does not apply.
 		if releasing.MayOutlast(own, age) || !group.IsCoveredBy([]string{own.Glob}) || matchesLock(isUnstated) {
 			return true
 		}
@@ -160,7 +164,8 @@ func (c explainedLock) matchesOtherLimits(glob string) bool {
 		return false
 	}
 
-	// A lock that is free now may be held by the time of the release.
+	// Check the statements as well as the present locks: a lock with a longer limit may be free now, but held by the
+	// time of the release.
 	exemptsSome := func(other inspect.Statement) bool {
 		name, _ := other.Key()
 		return releasing.MayOutlast(&other, age) && dialect.GlobMatches(glob, cmp.Or(name, other.Glob))
@@ -169,8 +174,8 @@ func (c explainedLock) matchesOtherLimits(glob string) bool {
 	return slices.ContainsFunc(c.Snapshot.Statements, exemptsSome) || matchesLock(mayOutlast)
 }
 
-// endLeakWithOtherLimits returns the steps for such a leak. They release one lock only, since a release by glob and age
-// would remove healthy locks too.
+// endLeakWithOtherLimits returns the steps for a leak for which [explainedLock.matchesOtherLimits] is true. They
+// release one lock only, since a release by glob and age would remove healthy locks too.
 func (c explainedLock) endLeakWithOtherLimits(glob string) []Step {
 	if c.Named && c.asked != nil && c.asked.Status.Name == inspect.StatusLeaked {
 		c.Case = *c.asked

@@ -15,7 +15,7 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// StepKind says what a step asks for, so that a screen can offer a key instead of the command.
+// StepKind says what a step asks for, so that the live view can suggest a keystroke instead of a shell command.
 type StepKind uint8
 
 // The kinds of steps.
@@ -63,8 +63,8 @@ func (w Writer) Why(key string, options ...string) []text.Safe {
 	return w.command("why", []string{key}, options...)
 }
 
-// IsGlob reports whether dlock why takes an argument for a glob. Brackets and backslashes alone are
-// part of a key, as in job:sync[eu] or a PHP class name.
+// IsGlob reports whether dlock why treats an argument as a glob, which needs a * or a ?. An argument with only brackets
+// or backslashes is a literal key, such as job:sync[eu] or a PHP class name.
 func IsGlob(argument string) bool { return strings.ContainsAny(argument, "*?") }
 
 // asGlob returns the glob that matches only this key.
@@ -73,8 +73,8 @@ func asGlob(key string) string { return strings.TrimSuffix(dialect.PrefixGlob(ke
 // longestAdvisedRun is the longest --for that a step suggests, since a person would not wait longer for an answer.
 const longestAdvisedRun = 2 * time.Minute
 
-// runUntil returns the --for with which a new run would get as far as this one would at the given time. It includes the
-// time that has already passed, since a new run must gather the evidence again.
+// runUntil returns the value of --for that lets a new run observe for as long as this run would have by the time until.
+// It counts from the start of this run and not from now, since a new run must gather all evidence again.
 func (w Writer) runUntil(until time.Time) time.Duration {
 	const margin, step = 5 * time.Second, 30 * time.Second
 	began := w.Run.Began
@@ -98,8 +98,8 @@ func lengthOption(length time.Duration) []string {
 	return []string{"--for", strconv.Itoa(int(length.Seconds())) + "s"}
 }
 
-// withNextVerdict gives a step the command dlock why KEY. If the lock soon becomes a problem unless something changes,
-// the command observes until then.
+// withNextVerdict sets the step's command to dlock why KEY. If the lock is due to become a problem soon (c.Due), the
+// command gets a --for that is long enough to see that happen.
 func (w Writer) withNextVerdict(c Case, step Step) Step {
 	step.Commands = w.Why(c.Lock.ID.Key)
 	if w.canWaitUntil(c.Due) {
@@ -113,7 +113,7 @@ func (w Writer) withNextVerdict(c Case, step Step) Step {
 // for this one.
 func (c explainedLock) steps() []Step {
 	switch {
-	case c.isUnreported(): // the store's reason says what to do
+	case c.isUnreported(): // the verdict already quotes the server's reason
 		return nil
 	case c.isDenied():
 		return []Step{{Kind: StepFix, Advice: "Repeat this as a user that may read the key."}}
@@ -149,7 +149,8 @@ func (c explainedLock) steps() []Step {
 	return c.withoutAlarm()
 }
 
-// refersToOwnAnswer reports whether the user must name the lock to get its next step.
+// refersToOwnAnswer reports whether the only step for this lock is to run dlock why KEY. That is the case for most
+// locks in an answer about all locks.
 func (c explainedLock) refersToOwnAnswer() bool {
 	if c.Named {
 		return false
@@ -164,8 +165,9 @@ func (c explainedLock) getsStepsUnnamed() bool {
 	return c.Lock == c.singledOut || c.needsOnlyHolderCheck()
 }
 
-// needsOnlyHolderCheck reports whether observing this lock alone would add no evidence. That holds if it is clearly
-// abandoned, breaks a statement, or blocks clients and has no TTL.
+// needsOnlyHolderCheck reports whether dlock why KEY would add no evidence, so that the user only has to check the
+// holder and release the lock. This is so if the lock is clearly abandoned, breaks a stated limit, or blocks clients
+// and has no TTL.
 func (c explainedLock) needsOnlyHolderCheck() bool {
 	if c.Several || len(c.Lock.Holders()) != 1 {
 		return false
@@ -175,7 +177,8 @@ func (c explainedLock) needsOnlyHolderCheck() bool {
 	return isCertain || c.Conclusion == inspect.SeemsStuck && blocksForEver
 }
 
-// isLostWithoutTTL reports whether a possible loss has left copies that stay until they are released.
+// isLostWithoutTTL reports whether the holder may have lost its quorum, while some nodes still store its token without
+// a TTL.
 func (c explainedLock) isLostWithoutTTL() bool {
 	isPossiblyLost := c.Status.Name == inspect.StatusLost && c.Status.Unconfirmed
 	return isPossiblyLost && c.Lock.State == inspect.Partial && c.Lock.Expiry.Never
@@ -192,7 +195,8 @@ func (c explainedLock) needsOnlyFix() bool {
 	return c.Lock.OnRedis() && c.causeAdvice() != ""
 }
 
-// summaryAdvice is what a list of problems says before it refers to the lock's own answer.
+// summaryAdvice is the brief advice on a problem in an answer about all locks. It is followed by the command dlock why
+// KEY.
 func (c explainedLock) summaryAdvice() text.Safe {
 	switch {
 	case c.hasLongStatement():
@@ -220,7 +224,8 @@ func (c explainedLock) causeAdvice() text.Safe {
 	return words.Prose(f.Advice)
 }
 
-// withBugFix adds the change to the code, if the lock's clients have a harmful bug too.
+// withBugFix appends a step that advises fixing the application's code, if the lock's clients also have a
+// [Case.harmfulBug].
 func (c explainedLock) withBugFix(steps []Step) []Step {
 	bug := c.harmfulBug()
 	if bug == nil {
@@ -238,8 +243,8 @@ func (c explainedLock) follow(advice, lead text.Safe, length string) Step {
 	}
 }
 
-// followGroup is the step that traces the lock's whole group, to catch a fault that is over when it happens again. If
-// each job has its own key, that will be on another key.
+// followGroup is the step that runs dlock who on the lock's whole group, to catch the next occurrence of a fault that
+// has already ended. Tracing only this key would miss it if each job has its own key, as in lock:order:ID.
 func (c explainedLock) followGroup(advice, lead text.Safe, length string) Step {
 	step := c.follow(advice, lead, length)
 	step.IsLongerRun = true
@@ -255,7 +260,7 @@ func (c explainedLock) waitAMinute(advice text.Safe) Step {
 	return Step{Kind: StepWait, Advice: advice, Lead: "To see which:", Commands: commands, IsLongerRun: true}
 }
 
-// withoutAlarm has the steps for a lock that the user has chosen, and that is no problem.
+// withoutAlarm returns the steps for a lock that the user has chosen, and that raises no alarm.
 func (c explainedLock) withoutAlarm() []Step {
 	l := c.Lock
 	isData := c.looksLikeData()

@@ -89,8 +89,9 @@ func (c Case) overdueAge() time.Duration {
 	return text.RoundUp(max(time.Minute, cmp.Or(stated, c.Usual.Limit)), time.Minute)
 }
 
-// endLeak returns the steps for a leak, usually one release for the whole group. That release needs --watch, since the
-// ages are mostly estimates, and this run's reads have reset the idle times.
+// endLeak returns the steps for a leak, usually one dlock release for all overdue locks of the group. That command gets
+// --watch, to measure the ages itself: most are only estimates, and this run's reads have reset the idle times that
+// could have proven them.
 func (c explainedLock) endLeak() []Step {
 	group := groupOf(c.Snapshot, c.Lock)
 	glob := mute.GlobOf(group)
@@ -105,7 +106,7 @@ func (c explainedLock) endLeak() []Step {
 	if c.matchesOtherLimits(glob) {
 		return c.endLeakWithOtherLimits(glob)
 	}
-	if c.Lock.Stated == nil && c.matchesOtherGroups(glob, group) { // holds may last longer there
+	if c.Lock.Stated == nil && c.matchesOtherGroups(glob, group) { // the other groups' holds may normally be longer
 		conditions = append(conditions, "--if-overdue")
 	}
 
@@ -126,8 +127,9 @@ func (c explainedLock) endLeak() []Step {
 	}}
 }
 
-// endLeakOfPossibleData returns the steps for a leak of keys that may be data, such as a queue's markers against
-// duplicates. dlock release leaves such keys out of a list, so the steps release only one.
+// endLeakOfPossibleData returns the steps for a leak of keys that may be data, such as the keys with which a job queue
+// detects duplicates. A release by glob skips such keys, so the steps release a single key, and say how to declare the
+// rest as locks.
 func (c explainedLock) endLeakOfPossibleData(glob string) []Step {
 	const check = "Make sure in the code that these keys are locks, not data, and that their holders are gone."
 	var which text.Safe = "one of them"
@@ -195,7 +197,8 @@ func (c explainedLock) endPartial() Step {
 
 const checkSplitHolders = "Check that none of its holders is running."
 
-// splitSummary is the advice of endSplit without the notes on its release, which a list of problems does not print.
+// splitSummary is the advice of [explainedLock.endSplit] for a list of problems. The list does not print the release
+// command, so the notes about that command are left out.
 func (c explainedLock) splitSummary() text.Safe {
 	step := c.endSplit()
 	if step.Kind == StepRelease {
@@ -204,7 +207,8 @@ func (c explainedLock) splitSummary() text.Safe {
 	return step.Advice
 }
 
-// endSplit gives the releases of a split lock, unless a holder is seen to be alive or a minute would show that.
+// endSplit is the step for a lock whose nodes store different tokens. It offers their release, unless a holder is seen
+// to be alive, or one more minute of watching would show either a renewal or an expiry.
 func (c explainedLock) endSplit() Step {
 	switch {
 	case c.Holder.Alive():

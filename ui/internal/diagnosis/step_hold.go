@@ -50,8 +50,9 @@ func (c explainedLock) endHold() []Step {
 	return c.release()
 }
 
-// isKeptByWaiters reports whether waiters keep resetting the lock's TTL, and the trace has not lately seen it change
-// hands. It does not use the age, since the age of a constant value restarts with each new TTL.
+// isKeptByWaiters reports whether waiters keep resetting the lock's TTL, and the trace has seen no recent acquisition
+// or release. The hold's age cannot show this: if all holders store the same value, polling takes each new TTL for a
+// new hold.
 func (c explainedLock) isKeptByWaiters() bool {
 	l := c.Lock
 	tracedAt := c.now
@@ -89,7 +90,8 @@ func (c explainedLock) stopIfStuck() Step {
 // stopSession returns the steps for a lock outside Redis whose session is working, waits for another lock, or is shared
 // by a pooler. It offers no release.
 func (c explainedLock) stopSession() []Step {
-	// A pooler's session is not simply ended, since that would disconnect whichever client it serves at the moment.
+	// Do not advise terminating a session that a pooler such as PgBouncer shares. That would disconnect whichever
+	// client the session is serving at the moment.
 	const endLeak = "To end such a leak, have the pooler reconnect (RECONNECT in PgBouncer), " +
 		"and change the code to use pg_advisory_xact_lock."
 	leak := c.findingWithID(evidence.FindingPoolerLeak)
@@ -188,8 +190,9 @@ func (c explainedLock) release() []Step {
 	}}
 }
 
-// withRenewalTrace puts a longer run before the step that checks the holder, if this run was too short to see a
-// renewal. Only a traced renewal gives the holder's address.
+// withRenewalTrace returns the step check, which asks the user to check the holder. If the holder is unidentified and
+// this run was too short to trace a renewal, it first suggests a longer run, since a traced renewal reveals the
+// holder's address.
 func (c explainedLock) withRenewalTrace(check Step) []Step {
 	const margin = 5 * time.Second
 	client := c.client()

@@ -8,8 +8,9 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// The release of a leak takes a glob, so its step depends on which other locks that glob matches. JSON has this step for
-// each of thousands of leaks, so it must not visit all locks each time.
+// A leak is released by a glob, and the advice depends on which other locks that glob matches. JSON output may need
+// this advice for thousands of leaks, so this file finds the matches by a binary search for the glob's prefix, instead
+// of testing every lock each time.
 
 // globMatchesLock reports whether a glob matches a lock that meets a condition. Companion keys do not count.
 func (w Writer) globMatchesLock(glob string, meets func(*inspect.Lock) bool) bool {

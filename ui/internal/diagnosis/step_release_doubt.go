@@ -21,8 +21,8 @@ func (c Case) expiresOrRenewsSoon() bool {
 // it. It is false once clients reset the key's TTL, since the key may then never expire.
 func (c explainedLock) storedExpiresSoon() bool {
 	stored := c.Run.Stored
-	// Polling misses the resets of a collection's TTL. If this run has already waited a minute, it must not advise
-	// another.
+	// Polling does not notice when clients reset a collection's TTL, so the key may always seem about to expire. If
+	// this run has already lasted a minute, do not advise waiting for another minute.
 	const almostAMinute = 50 * time.Second
 	hasWaited := c.now.Sub(c.Run.Began) >= almostAMinute
 	mayStay := c.isTTLBeingReset() || hasWaited
@@ -42,9 +42,11 @@ func (c Case) mayRenewRarely() bool {
 	return expires && wasNeverRenewed && mayBeLeader && c.Holder.Quiet < left
 }
 
-// waitForEvidence returns the step that replaces the release of a lock without an alarm, if it is too early for one.
+// waitForEvidence is for a held lock that raises no alarm. If it is too early to offer a release, it returns a step
+// that advises watching the lock for a minute instead.
 func (c explainedLock) waitForEvidence() (step Step, isTooEarly bool) {
-	// A lock that its waiters renew never expires, and its age may restart with each attempt.
+	// Waiting would not help if waiters renew the lock: it never expires, and its measured age may restart with each
+	// attempt.
 	if !c.Lock.OnRedis() || c.Holder.Alive() || c.Holder.RenewedByWaiters {
 		return Step{}, false
 	}
@@ -62,9 +64,9 @@ func (c explainedLock) waitForEvidence() (step Step, isTooEarly bool) {
 // mayBeLeftToExpire reports whether waiting for the TTL is an alternative to a release.
 func (c explainedLock) mayBeLeftToExpire() bool { return c.FreesItself && !c.isKeptByWaiters() }
 
-// doubt returns the warnings that precede a release command: what else looks like an abandoned lock, and how to tell.
-// all is the whole text. own has only what is specific to this lock, for the live view, whose release dialog has the
-// rest.
+// doubt returns the warnings that precede a release command, such as that the holder may still be working. all is the
+// whole text. own omits the general warning about keys that are meant to stay; the live view uses own, since its
+// release dialog has that warning.
 func (c explainedLock) doubt() (all, own text.Safe) {
 	switch {
 	case c.hasNormalAge():

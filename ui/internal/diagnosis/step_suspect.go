@@ -12,7 +12,8 @@ import (
 // A suspect may be healthy, so dlock advises its release only if the user has asked about that lock. This file words
 // the step that is given instead: what would show whether the suspect is stuck.
 
-// whatSettles returns the step for a suspect, if waiting will show whether it is stuck. subject stands for the lock.
+// whatSettles returns a step that advises waiting, if that will show whether a suspect is stuck. subject is how the
+// advice refers to the lock, such as "it".
 func (w Writer) whatSettles(c Case, subject text.Safe) (step Step, canWait bool) {
 	now := w.Snapshot.At
 	switch {
@@ -20,15 +21,15 @@ func (w Writer) whatSettles(c Case, subject text.Safe) (step Step, canWait bool)
 		advice := "If nothing changes, " + subject + " counts as a problem " + w.whenDue(c.Due) + "."
 		return w.withNextVerdict(c, Step{Kind: StepWait, Advice: advice, Lead: "To wait for that:"}), true
 	case c.awaitsFirstRenewal():
-		const precision = 10 * time.Second // each read moves the time a little
+		const precision = 10 * time.Second // round up, since the estimate shifts a little with each poll
 		due := text.TimeOfDay(c.Holder.Due.Truncate(precision).Add(precision), now, time.TimeOnly)
 		return Step{Kind: StepWait, Advice: "A holder that renews would probably do so by " + due + "."}, true
 	}
 	return Step{}, false
 }
 
-// whenDue says when a suspect becomes a problem. Only the live view gets a countdown. A command gets the length of a
-// run, since its next run must gather the evidence again.
+// whenDue says when a suspect becomes a problem. The live view keeps watching, so it gets a countdown such as "in 20s".
+// dlock why instead says how long one run must last, since its next run starts again without any evidence.
 func (w Writer) whenDue(due time.Time) text.Safe {
 	since := func(start time.Time) text.Safe {
 		return text.Steady(text.RoundUp(max(time.Second, due.Sub(start)), time.Second))
@@ -50,7 +51,8 @@ func (c Case) awaitsFirstRenewal() bool {
 	return isPending && c.Holder.Due.Before(l.Expiry.At)
 }
 
-// askAbout is the step of a list that singles out one suspect.
+// askAbout is the step after a list of suspects that suggests dlock why KEY for the suspect c. subject is how the text
+// refers to that lock, such as "the first lock".
 func (w Writer) askAbout(c Case, subject text.Safe) Step {
 	settles, canWait := w.whatSettles(c, subject)
 	if canWait && w.canWaitUntil(c.Due) {

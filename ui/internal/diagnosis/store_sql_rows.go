@@ -19,7 +19,8 @@ type LockRows struct {
 // mostTableNames is how many tables a sentence names. JSON has all of them.
 const mostTableNames = 12
 
-// NamesTable reports whether the user's key is a table or one of its rows, and no lock of a session.
+// NamesTable reports whether the named key refers to an SQL lock table or to a row in it, rather than to a lock that a
+// database session holds.
 func (s *Survey) NamesTable() bool {
 	return s.IsMissing() && s.Rows.Result != nil && len(s.Rows.Tables) > 0
 }
@@ -192,7 +193,8 @@ func (s *Survey) RowList(w Writer) RowList {
 	return list
 }
 
-// oldestAndNewest returns at most n rows. The oldest alone may be leftovers that block nothing.
+// oldestAndNewest returns at most n rows, half from each end of the list. The oldest rows alone would not do, since
+// they may have been left over long ago and block nothing.
 func oldestAndNewest(rows []lockrows.Row, n int) []lockrows.Row {
 	if len(rows) <= n {
 		return rows
@@ -253,8 +255,8 @@ func (s *Survey) unreadTables() int {
 	return len(s.tablesWhere(func(t lockrows.Table) bool { return t.Unread != lockrows.WasRead }))
 }
 
-// rowGaps returns the gaps about lock tables. They never make the answer incomplete, since a monitoring role may be
-// unable to read any table, and its checks must still pass.
+// rowGaps returns the gaps about lock tables. They set no Cause; otherwise dlock why would always exit with 8 for a
+// monitoring role that may not read the application's tables.
 func (s *Survey) rowGaps(w Writer) (gaps []Gap) {
 	r := s.Rows.Result
 	switch {

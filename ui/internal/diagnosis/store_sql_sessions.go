@@ -14,8 +14,8 @@ import (
 
 // This file has what differs for the locks of SQL sessions.
 
-// KnownName returns a readable name for an SQL lock whose key has only a number, or "". That is the name from which the
-// number was derived, or the program that uses it.
+// KnownName returns a readable name for an SQL advisory lock, whose key has only a number, or "". The result is the
+// text from which the number was derived, or else the name of the program that is known to use this number.
 func KnownName(l *inspect.Lock) string {
 	if stores.Of(l.Habits.Store).SQL == 0 {
 		return ""
@@ -42,8 +42,9 @@ func standsForTransaction(l *inspect.Lock) bool {
 	return l.Kind == dialect.Object && l.State == inspect.Held && strings.Contains(l.ID.Key, "/transaction:")
 }
 
-// isTransaction reports whether the lock is a transaction that is listed only for its age. Its waiters are listed
-// with its rows and tables.
+// isTransaction reports whether the lock is dlock's entry for a whole open transaction, listed only because that
+// transaction is old. Clients that the transaction blocks are counted on the rows and tables that it has locked, not on
+// this entry.
 func (c Case) isTransaction() bool { return standsForTransaction(c.Lock) && !c.Demand.Any() }
 
 const transactionHolds = "It keeps its row locks, and blocks an ALTER of any table that it has used"
@@ -81,8 +82,8 @@ func (c Case) isOnlyLongRunning() bool {
 
 const statementRunsOn = "A statement can keep running, with its locks, after its client has exited."
 
-// cancelStatement is the step for a long-running statement. Its SQL is part of the advice, since the commands of a step
-// are for a shell.
+// cancelStatement is the step for a long-running statement. The SQL that cancels the statement goes into Advice, since
+// Commands may have only shell commands.
 func (c explainedLock) cancelStatement() Step {
 	cancel := "cancel it in psql: " + text.Clean(c.Lock.EndStatement())
 	return Step{

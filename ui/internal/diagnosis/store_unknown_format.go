@@ -14,8 +14,8 @@ func (c Case) isUnrecognised() bool {
 	return slices.ContainsFunc(c.Lock.Copies, inspect.Copy.Unrecognised)
 }
 
-// unrecognised is the answer about such a key. It leaves the removal to the store's own client, since dlock deletes no
-// keys there.
+// unrecognised is the answer about an etcd or ZooKeeper key that matches no lock recipe. It advises removing the key
+// with etcdctl or zkCli.sh, since dlock deletes no keys in these stores.
 func (c explainedLock) unrecognised() Answer {
 	var end text.Safe = "An ephemeral node then ends with its session; delete a persistent one with zkCli.sh."
 	if c.Lock.Habits.Store == dialect.Etcd {

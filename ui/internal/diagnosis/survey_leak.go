@@ -26,8 +26,8 @@ type leak struct {
 	mayBeLarger bool
 }
 
-// mayBeLeaked reports whether a lock is part of its group's leak, if there is one. A lock that is renewed or has a bug
-// stays a separate problem, since the release of the leak would not solve it.
+// mayBeLeaked reports whether a lock would count as part of a leak, if its group has a leak. A stuck lock that is still
+// renewed, or whose clients have a harmful bug, stays a separate problem, since releasing the leak would not solve it.
 func (c Case) mayBeLeaked() bool {
 	hasOtherCause := c.Holder.Renewal == inspect.RenewalOnTime || c.harmfulBug() != nil
 	hasLeakStatus := c.Status.Name == inspect.StatusLeak || c.Status.Name == inspect.StatusLeaked
@@ -101,7 +101,8 @@ func (s *Survey) leakOf(c Case) *leak {
 	return s.leaks[s.groupOf(c.Lock)]
 }
 
-// FollowsLeak reports whether the lock is part of a leak for which another lock stands in the answer.
+// FollowsLeak reports whether the lock is part of a leak, but is not the one lock (with the status LEAK) that
+// represents the leak in an answer.
 func (c Case) FollowsLeak() bool { return c.leak != nil && c.Status.Name != inspect.StatusLeak }
 
 // LeakGroup returns the pattern of the leak that counts the lock, or "".
@@ -128,8 +129,8 @@ func (c Case) RankedAs() Case {
 	return c.leak.worst
 }
 
-// leakEvidence is the evidence about a whole leak. It omits the text of the finding, whose count leaves out the locks
-// that clients want.
+// leakEvidence is the evidence about a whole leak. It omits the text of the leak's finding, whose count would be lower
+// than the verdict's: the finding does not count the leaked locks that clients want.
 func (c explainedLock) leakEvidence() []Fact {
 	k := c.leak
 	var waiting, rate, lastRelease text.Safe
@@ -157,8 +158,9 @@ func (c explainedLock) leakEvidence() []Fact {
 	}
 }
 
-// CountInLeaks adds locks that were left out of the survey's snapshot to their leaks. There may be very many, so
-// it assesses only those that can change more than a leak's size.
+// CountInLeaks takes locks that were left out of the survey's snapshot, and adds the leaked ones to their groups'
+// leaks. There may be very many, so a lock that has the status LEAKED and is neither the leak's oldest nor its newest
+// is only counted, and not assessed.
 func (s *Survey) CountInLeaks(omitted []*inspect.Lock) {
 	if len(s.leaks) == 0 {
 		return
@@ -189,7 +191,7 @@ func (k *leak) spans(since time.Time) bool {
 type leakHolders map[string]int
 
 func (counts leakHolders) add(l *inspect.Lock) {
-	const most = 100 // each lock may have a name of its own
+	const most = 100 // bounds the map, since each lock may have a different holder
 	if len(l.Owners) == 0 {
 		return
 	}
