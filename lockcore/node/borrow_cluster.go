@@ -54,7 +54,8 @@ func borrowCluster(c *redis.ClusterClient, o Options) (*Node, error) {
 // lender is shared by a borrowed cluster and the nodes of its servers.
 type lender struct {
 	client *redis.ClusterClient
-	// A load of the slot map that has panicked stays registered in go-redis, and all later loads wait for it.
+	// loadPanicked is set once go-redis has panicked while it loaded the program's slot map. go-redis then regards that
+	// load as still running, so any later load would wait for ever.
 	loadPanicked atomic.Bool
 }
 

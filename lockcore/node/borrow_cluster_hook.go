@@ -11,9 +11,10 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// exit is a hook on a program's cluster client. It takes the node's requests out of that client after the program's
-// hooks have run, and before go-redis routes them. All other requests pass through.
-// It is needed because a cluster client's hooks cannot be copied, as those of a plain client can.
+// exit is a hook at the end of the hooks of a program's cluster client. It intercepts the node's requests after the
+// program's hooks have seen them, and sends them by the node's own routing instead of that of go-redis. The program's
+// own requests pass through. This detour is needed because a cluster client's hooks cannot be copied to another client,
+// as a plain client's hooks can.
 type exit struct {
 	relay
 	chained atomic.Int32 // calls of DialHook; above 1, another hook was added after the exit
@@ -25,15 +26,15 @@ func (e *exit) DialHook(next redis.DialHook) redis.DialHook {
 	return next
 }
 
-// departure marks a request that the [exit] is to take out, and has the function that then sends it. It is stored in
-// the request's context, with the exit as its key.
+// departure tells an [exit] which request to intercept, and with which function to send it. It is stored in the
+// request's context, with the exit as its key.
 type departure struct {
 	request
 	send sender
 }
 
 func (e *exit) divert(ctx context.Context, r request, next sender) error {
-	// A hook may send commands of its own with our context.
+	// The context alone does not identify the node's request, since a program's hook may send other commands with it.
 	if d, ok := ctx.Value(e).(departure); ok && d.within(r) {
 		return d.send(ctx, r)
 	}
@@ -50,7 +51,7 @@ type exits struct {
 var allExits sync.Map // from a weak pointer to the client to *exits
 
 func exitsOf(c *redis.ClusterClient) *exits {
-	// Instantiated for the client's own type, weak.Make would compile 1,200 method wrappers.
+	// Use a *byte, since weak.Make for a *redis.ClusterClient would make the compiler generate 1,200 method wrappers.
 	start := (*byte)(unsafe.Pointer(c))
 	key := weak.Make(start)
 	all, known := allExits.LoadOrStore(key, new(exits))
@@ -60,7 +61,8 @@ func exitsOf(c *redis.ClusterClient) *exits {
 	return all.(*exits)
 }
 
-// through returns a hook that passes each request through c's current hooks, and then takes it out at the exit.
+// through returns a hook that runs each request through c's current hooks. The [exit] then hands the request back to
+// the node's next hook, so c itself never sends it.
 func (all *exits) through(c *redis.ClusterClient) relay {
 	return func(ctx context.Context, r request, next sender) error {
 		all.mu.Lock()

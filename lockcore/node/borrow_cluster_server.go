@@ -52,8 +52,8 @@ func (c *clientChooser) send(ctx context.Context, r request, next sender) error 
 		return err
 	}
 
-	// go-redis closes the client of a server that has left its map for a while.
-	// A closed client has sent nothing, so a second attempt is safe.
+	// go-redis closes its client of a server some time after that server has vanished from the program's slot map. A
+	// closed client has sent nothing, so a second attempt is safe.
 	c.dropProgramClient()
 	via = c.choose(ctx, key)
 	return via(ctx, r, next)
@@ -69,8 +69,9 @@ func firstScriptKey(r request) (string, bool) {
 	return "", false
 }
 
-// choose returns the program's client if it is known or found quickly, and otherwise the spare.
-// The wait is short, since a lookup may have to load the slot map from a server that hangs.
+// choose returns a hook that sends with the program's client of this server, if that client is known or is found within
+// half the dial timeout. Otherwise the hook sends with the spare client. choose waits no longer, since the lookup may
+// be loading the slot map from a server that hangs.
 func (c *clientChooser) choose(ctx context.Context, key string) relay {
 	done, began := c.startLookupIfDue(key)
 	if done != nil {
@@ -90,7 +91,8 @@ func (c *clientChooser) choose(ctx context.Context, key string) relay {
 	return c.viaProgram
 }
 
-// startLookupIfDue returns the running lookup, which an earlier call may have started. Without one, done is nil.
+// startLookupIfDue starts a search for the program's client, unless that client is known, a search is running, or the
+// last search was too recent. done is closed when the running search ends, and is nil if none is running.
 func (c *clientChooser) startLookupIfDue(key string) (done <-chan struct{}, began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -134,8 +136,8 @@ func (c *clientChooser) lookUp(key string) relay {
 	case client.Options().Addr == server.addr || client.NodeAddress() == server.addr:
 		return d.viaClient(client)
 	case strings.HasPrefix(client.Options().Addr, ":"):
-		// The cluster announced no host, so that client would connect to this machine.
-		// Its hooks still apply, on the spare's connections.
+		// The cluster announced no host, so the program's client would wrongly connect to this machine. Run only its
+		// hooks, and send on the spare client's connections.
 		return hooksOf(client)
 	default:
 		// The program's map has the key on another server.

@@ -9,14 +9,16 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// go-redis checks whether the server has closed a pooled connection, but only on a plain socket. The node's own TLS
-// connections expose their socket for that (wrappedSocket), and those of a program's client do not.
-// A lock's command cannot be retried after a failure, so a PING first tests a connection that may have been idle.
+// Before go-redis reuses a pooled connection, it checks whether the server has closed it, but only if it can get at the
+// socket. The node's own TLS connections expose their socket (wrappedSocket). The TLS connections of a program's client
+// do not, so a request may get a closed connection. A lock's command cannot be retried after a failure, so a PING first
+// tests a connection that may have been idle.
 
 // shortestIdleTimeout is the least that a server's timeout setting can be.
 const shortestIdleTimeout = time.Second
 
-// guardWire adds the last hooks to a client that sends on a program's connections.
+// guardWire adds the hooks that a client needs if it sends on a program's connections: one turns a panic over a huge
+// reply into an error, and with TLS another tests idle connections. Call it after all other hooks have been added.
 func guardWire(client *redis.Client) {
 	client.AddHook(relay(recoverHugeReply))
 	if client.Options().TLSConfig != nil {
@@ -32,11 +34,11 @@ type idleCheck struct {
 
 	mu       sync.Mutex
 	inFlight int
-	used     map[int]time.Time // by the connection's place in the pool
+	used     map[int]time.Time // when each connection was last used; key 0 is the one that the pool hands out first
 }
 
 func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error) {
-	if ctx.Value(c) != nil { // the setup of a connection passes the hooks too
+	if ctx.Value(c) != nil { // a nested call: go-redis is logging a new connection in for this request
 		return next(ctx, r)
 	}
 	ctx = context.WithValue(ctx, c, true)

@@ -12,7 +12,8 @@ import (
 // Only Client.WithTimeout makes such a client, and it copies two private fields that a view must not have. go-redis has
 // no API to remove them, so they are cleared by reflection.
 const (
-	// The program's hooks would run before the node's. There, a hook that retries could send a lock command twice.
+	// hooksField has the program's hooks. In a view they would run before the node's hooks, so a hook that retries
+	// could send a lock command twice.
 	hooksField = "hooksMixin"
 	// See noPipelinePool. Once this field is cleared, pipelines use the main pool.
 	pipelinePoolField = "pipelinePool"
@@ -52,9 +53,9 @@ func clearField(c *redis.Client, name string) {
 	reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem().SetZero()
 }
 
-// hooksOf returns a hook that passes a request through c's current hooks, and then sends it at most once.
-// It uses a redis.Conn, which starts with a copy of those hooks. The Conn takes no connection, since no command gets
-// past its last hook.
+// hooksOf returns a hook that passes a request through c's current hooks, and then sends it at most once. To get at
+// those hooks it creates a redis.Conn, which starts with a copy of them. That Conn never takes a connection from the
+// pool, since an added last hook hands every command back to the node.
 func hooksOf(c *redis.Client) relay {
 	return func(ctx context.Context, r request, next sender) error {
 		hooks := c.Conn()

@@ -78,8 +78,8 @@ func (c *cluster) mirror(ctx context.Context) ([]redis.ClusterSlot, error) {
 	return all, nil
 }
 
-// names reports whether an address is in the URL or the slot map, which is reloaded if needed.
-// go-redis follows any address in a redirect, and would send the password there.
+// names reports whether addr is in the URL or in the slot map, which it reloads if addr is missing. The dialer refuses
+// other addresses, since go-redis follows a redirect to any address and would send the password there.
 func (c *cluster) names(ctx context.Context, addr string) bool {
 	if slices.Contains(c.node.target.addrs, addr) {
 		return true

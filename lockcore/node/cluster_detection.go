@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// endpoint records what is behind the address of a single server, such as a whole cluster.
+// endpoint records what a node has learned about its one address: whether the server is part of a cluster, and whether
+// it has become a replica.
 type endpoint struct {
 	isAnnounced bool // the address is from a sentinel or a cluster, and not from a URL
 	demotion    demotion
@@ -29,7 +30,8 @@ func (n *Node) AsCluster(ctx context.Context) (*Node, error) {
 		return n, nil
 	}
 
-	// go-redis heeds the deadline of a context while it waits for a reply, but not its cancellation.
+	// Query in a goroutine, so as to return as soon as ctx is canceled. While go-redis waits for a reply, it heeds only
+	// the deadline of a context.
 	var whole *Node
 	done := make(chan error, 1)
 	go func() {

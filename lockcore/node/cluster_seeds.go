@@ -48,8 +48,9 @@ func CommonCluster(ctx context.Context, nodes []*Node) *Node {
 	return whole
 }
 
-// confirmedSeeds returns the nodes that are known to be in one cluster, or nil if any is known not to be. The first
-// node of the result has replied.
+// confirmedSeeds returns the nodes that are known to be servers of one cluster, or nil if any node is known to be
+// outside that cluster. The first node of the result is always one that has replied; others may only be listed in a
+// reply.
 func confirmedSeeds(ctx context.Context, nodes []*Node) (seeds []*Node) {
 	replies := make(chan seedReply, len(nodes))
 	for _, n := range nodes {
@@ -80,7 +81,8 @@ func confirmedSeeds(ctx context.Context, nodes []*Node) (seeds []*Node) {
 		seeds = append(seeds, r.node)
 
 		isUnannounced := func(n *Node) bool { return !slices.Contains(r.addrs, n.addr) }
-		if !slices.ContainsFunc(nodes, isUnannounced) { // a seed that hangs need not delay the start
+		// If this reply lists the addresses of all nodes, do not wait for the other replies, since a server may hang.
+		if !slices.ContainsFunc(nodes, isUnannounced) {
 			return append(seeds, nodes...)
 		}
 	}

@@ -165,7 +165,7 @@ func (m *slotMap) owner(slot int) (string, error) {
 	return m.shards[i].servers[0], nil
 }
 
-// primaries lists the servers that take writes and have an address.
+// primaries lists the primaries with their slots. It omits a primary whose address is unknown.
 func (m *slotMap) primaries() []Primary {
 	var out []Primary
 	at := make(map[string]int)

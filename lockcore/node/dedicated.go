@@ -15,7 +15,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// maxInvalidated bounds the keys that a DedicatedConn keeps for its reader. More count as a flush.
+// maxInvalidated is the most changed keys that a DedicatedConn stores until [DedicatedConn.TakeInvalidated] is called.
+// Beyond that it drops the list, and reports that all keys may have changed.
 const maxInvalidated = 1 << 16
 
 var errDedicatedConnBroken = errors.New("the connection has broken")
@@ -29,18 +30,20 @@ type DedicatedConn struct {
 	broken      chan struct{}
 	invalidated chan struct{}
 
-	dialer         *tlsDialer // nil unless the node has made the connection, with TLS
+	dialer         *tlsDialer // nil without TLS, and for a borrowed node
 	endReservation func()     // see [Node.reserveDial]
 	first          *redis.Cmd // see FirstReply
 
-	calling    chan struct{} // full from a request until its replies; it guards the next four
+	// calling is a lock with a capacity of 1: a request sends to it, and receives from it once all replies have
+	// arrived. It also guards the next four fields.
+	calling    chan struct{}
 	lacksName  bool
 	lacksInfo  bool
 	triedTrack bool
 	tracks     bool
 
 	mu      sync.Mutex
-	replies chan dedicatedReply // of the present request
+	replies chan dedicatedReply // where read delivers the replies to the current request
 	keys    []string
 	flushed bool
 }
@@ -53,14 +56,15 @@ type dedicatedReply struct {
 
 // DedicatedOptions say how to open a [DedicatedConn].
 type DedicatedOptions struct {
-	// Login is used as by a client, but without [Driver.OnConnect].
+	// Login has the go-redis options with which to dial and log in. The functions of [Driver.OnConnect] are not run.
 	Login *redis.Options
 	// Timeout is how long a reply may take before the connection is closed. A busy TLS server gets longer.
 	Timeout time.Duration
-	// IsUrgent reports whether further dials are added to one that gets no reply.
+	// IsUrgent is called every 100 ms while no dial has connected. Each time it returns true, another dial is started.
 	IsUrgent func() bool
-	// First may be nil. Its command can join the last round trip of the login, see [DedicatedConn.FirstReply]. That makes up
-	// for the round trip which the node's own TLS connections spend on a PING after a failure.
+	// First returns the first command that the caller wants to send, and may be nil. If the node makes its own TLS
+	// connections, the command is sent together with the PING that ends the login; see [DedicatedConn.FirstReply]. That
+	// saves a round trip, and so makes up for the extra PING of a setup after a failure.
 	First func() *redis.Cmd
 }
 
@@ -89,7 +93,9 @@ func (d *Driver) OpenDedicatedConn(ctx context.Context, o DedicatedOptions) (*De
 	}
 	login := *o.Login
 	if !n.borrowed {
-		login.OnConnect = nil // a check-in would reject a replica, whose INFO may be needed
+		// OnConnect would run the check-in, which fails the connection if the server is a replica. But the caller may
+		// need to read that replica's INFO.
+		login.OnConnect = nil
 	}
 	if err := d.logInOn(ctx, lentConn{conn, dialer}, login, first); err != nil {
 		endReservation()
@@ -106,7 +112,8 @@ func (d *Driver) OpenDedicatedConn(ctx context.Context, o DedicatedOptions) (*De
 	return t, nil
 }
 
-// lentConn stays open when go-redis closes it, and outlasts a read's deadline on a busy server.
+// lentConn wraps a connection for the temporary go-redis client that logs it in. Close does nothing, so the connection
+// outlives that client. On a busy TLS server, Read keeps waiting after its deadline.
 type lentConn struct {
 	net.Conn
 	dialer *tlsDialer
@@ -124,13 +131,13 @@ func (c lentConn) Read(b []byte) (int, error) {
 	}
 }
 
-// logInOn leaves the setup of a connection to go-redis, which knows all the ways to log in.
+// logInOn logs in on conn with a temporary go-redis client, since go-redis knows all the ways to log in.
 func (d *Driver) logInOn(ctx context.Context, conn lentConn, o redis.Options, first *redis.Cmd) error {
 	o.Dialer = func(context.Context, string, string) (net.Conn, error) { return conn, nil }
 	o.PoolSize = 1
 	client := redis.NewClient(&o)
 	defer client.Close()
-	client.AddHook(stageHook{node: d.node, topology: Single}) // keeps the reply of a full server
+	client.AddHook(stageHook{node: d.node, topology: Single}) // so that a server at maxclients is reported as such
 
 	err := pingUntilLoaded(ctx, client, first)
 	if err != nil && Classify(err) != Forbidden {
@@ -139,9 +146,10 @@ func (d *Driver) logInOn(ctx context.Context, conn lentConn, o redis.Options, fi
 	return conn.SetDeadline(time.Time{})
 }
 
-// pingUntilLoaded stays with a TLS server that loads its data, since a handshake for each try would slow that down.
-// It gives up after a while, and without TLS at once: the address may lead to an empty server by then, which waits
-// only briefly for holders.
+// pingUntilLoaded sends a PING. While a TLS server replies LOADING, it repeats the PING on the same connection, since a
+// new handshake for each try would slow the loading down. It returns the LOADING error after 2 s, or at once without
+// TLS, so that the caller dials again. The address may by then lead to another, empty server, which waits only briefly
+// for holders to check in before it grants their locks to others.
 func pingUntilLoaded(ctx context.Context, client *redis.Client, first *redis.Cmd) error {
 	const pause, patience = 100 * time.Millisecond, 2 * time.Second
 	isEncrypted := client.Options().TLSConfig != nil
@@ -158,7 +166,8 @@ func pingUntilLoaded(ctx context.Context, client *redis.Client, first *redis.Cmd
 	}
 }
 
-// pingWith sends first, unless it is nil, behind the PING. An error reply to first stays in that command.
+// pingWith sends a PING, followed in the same pipeline by the command first unless that is nil. If the server replies
+// to first with an error, pingWith does not return that error; the caller finds it in first.Err().
 func pingWith(ctx context.Context, client *redis.Client, first *redis.Cmd) error {
 	if first == nil {
 		return client.Ping(ctx).Err()
@@ -233,7 +242,8 @@ func (t *DedicatedConn) read() {
 	}
 }
 
-// call returns a reply for each command, unless the connection breaks. The caller has filled t.calling.
+// call sends the commands and returns a reply for each, unless the connection breaks. The caller holds the lock
+// t.calling.
 func (t *DedicatedConn) call(commands ...[]string) ([]dedicatedReply, error) {
 	arrivals := make(chan dedicatedReply, len(commands))
 	t.mu.Lock()
@@ -273,9 +283,9 @@ func (t *DedicatedConn) closeIfLost(asked time.Time, returned <-chan struct{}) {
 	_ = t.m.conn.Close()
 }
 
-// Info returns the sections server and replication of INFO, or "" if the server rejects that. It fails only
-// if the connection breaks. If the server has become a replica, the node retires its other connections, as it
-// does after READONLY: a writable replica never sends that.
+// Info returns the sections "server" and "replication" of INFO, or "" if the server rejects INFO. It fails only if the
+// connection breaks. If INFO shows a replica, the node retires its pooled connections. Waiting for a READONLY error
+// would not be enough, since a replica that accepts writes never sends that error.
 func (t *DedicatedConn) Info() (string, error) {
 	t.calling <- struct{}{}
 	defer func() { <-t.calling }()
@@ -285,7 +295,8 @@ func (t *DedicatedConn) Info() (string, error) {
 	}
 
 	commands := [][]string{{"INFO", "server"}, {"INFO", "replication"}}
-	if t.lacksName { // in the login, this would delay a holder's check-in by a round trip
+	// CLIENT SETNAME is sent here, since in the login it would delay a holder's check-in by a round trip.
+	if t.lacksName {
 		t.lacksName = false
 		commands = append(commands, []string{"CLIENT", "SETNAME", ClientName})
 	}
@@ -300,7 +311,7 @@ func (t *DedicatedConn) Info() (string, error) {
 	return replies[0].text + replies[1].text, nil
 }
 
-// ClientsInfo returns the section clients of INFO, or "" if that fails.
+// ClientsInfo returns the reply to INFO clients, or "" if that command fails.
 func (t *DedicatedConn) ClientsInfo() string {
 	t.calling <- struct{}{}
 	defer func() { <-t.calling }()

@@ -13,15 +13,17 @@ import (
 // keepAliveInterval is below the idle timeouts of servers and proxies.
 const keepAliveInterval = 2 * time.Second
 
-// keepAlive keeps a connection that has sent WATCH from being closed as idle. It repeats the WATCH for one key, which
-// changes nothing. Unlike PING, that needs no further permission, and a proxy cannot reply in the server's place.
+// keepAlive keeps a connection that has sent WATCH from being closed as idle. It regularly repeats the WATCH for one
+// key, which changes nothing. WATCH is better than PING here: it needs no further ACL permission, and a proxy cannot
+// answer it without asking the server.
 type keepAlive struct {
 	timeout time.Duration
-	// turn is taken for each request, and guards isWatching.
+	// turn is a lock that each request holds until it has its reply. It also guards isWatching.
 	turn       chan struct{}
 	isWatching bool // the last command was WATCH, so no transaction is open
-	// isPending says that the repeated WATCH awaits its reply. That reply has no timeout. A timeout would close the
-	// connection during a stall that may be over before the watch is needed.
+	// isPending says that a repeated WATCH is waiting for its reply, which it does without a timeout. A timeout would
+	// close the connection and so lose the watched keys, although the server may recover before the caller's next
+	// command.
 	isPending atomic.Bool
 }
 

@@ -14,10 +14,10 @@ var (
 	errTooManyWatches = errors.New("too many connections already watch keys")
 )
 
-// WatchKey opens a connection to one server, on which WATCH has been sent for a key. The connection
-// closes when ctx ends. It never reconnects, since a new one would have forgotten the key.
-// While WATCH is its last command, that is repeated, so that no idle timeout closes the connection.
-// Options.PoolSize also bounds these connections: each may cost a tunnel's process.
+// WatchKey opens a connection to one server, and sends WATCH for key on it. The connection closes when ctx ends. It
+// never reconnects, since a new connection would not be watching the key. As long as the caller sends no other command,
+// the WATCH is repeated every 2 s, so that no idle timeout closes the connection.
+// Options.PoolSize also limits the number of these connections, since with a tunnel each one may start a process.
 func (d *Driver) WatchKey(ctx context.Context, key string) (*redis.Conn, error) {
 	return d.WatchKeys(ctx, []string{key})
 }
@@ -57,7 +57,7 @@ func (d *Driver) WatchKeys(ctx context.Context, keys []string) (*redis.Conn, err
 	})
 	context.AfterFunc(ctx, closeOwn)
 
-	// The empty transaction shows in advance whether the server and the ACL allow one.
+	// Rewatch also sends an empty MULTI and EXEC, which shows now whether the server and the ACL allow transactions.
 	if _, err := Rewatch(ctx, conn, keys); err != nil {
 		end()
 		closeOwn() // before returning, so that a retry does not exceed the limit
@@ -69,8 +69,8 @@ func (d *Driver) WatchKeys(ctx context.Context, keys []string) (*redis.Conn, err
 	return conn, nil
 }
 
-// watchesPerTrip keeps a long list from occupying the server: before Redis 7.2, each WATCH goes through all
-// keys that its connection watches already.
+// watchesPerTrip is the most WATCH commands in one pipeline, so that a long list of keys does not block the server.
+// Before Redis 7.2, each WATCH scans all the keys that its connection already watches.
 const watchesPerTrip = 1000
 
 // Rewatch reports whether a key that the connection watches has been written, and then watches keys. It

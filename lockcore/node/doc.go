@@ -8,6 +8,21 @@
 // made again by every later one that needs it, so a node that is down when the
 // program starts is used as soon as it is up.
 //
+// # Terms
+//
+//   - A holder is a program that has at least one valid lease on the node, see [Node.AddLeases]. It must reach a
+//     restarted server quickly, before a new client can take its locks, so it reconnects sooner than other programs.
+//   - The watch is a connection outside the pool (a [DedicatedConn]) that a Locker of package lockcore keeps open to a
+//     single server, to notice a restart at once. It has nothing to do with the command WATCH.
+//   - A check-in is a script that a Locker runs first on a new connection. It finds out whether the server has
+//     restarted or been replaced, and if so stops the server from granting locks that may still be held.
+//   - A setup is the work on a new TLS connection between the TCP connect and the login: the TLS handshake and, after a
+//     failure, one PING. A finished setup that no dial waits for is kept as a spare for the next dial.
+//   - A probe is an extra connection that sends a TLS ClientHello which every server rejects. The rejection costs the
+//     server almost nothing, and its delay shows whether the server has a queue of handshakes.
+//   - The program is the application that uses dlock. A borrowed node runs on the program's own go-redis client.
+//   - To retire a connection is to let it finish its current request, and then never use it again.
+//
 // # Files
 //
 // The name of a file begins with its topic. Start with [Open] in node.go.

@@ -66,8 +66,9 @@ func (r request) dereferenceArgs() {
 	}
 }
 
-// once returns a sender that sends the request at most once, and repeats the outcome on later calls. Otherwise a hook
-// that retries would hide that the first attempt may still reach the server.
+// once wraps next so that r is sent at most once; later calls for r return the first outcome. This guards against a
+// program's hook that retries: dlock would see only the second attempt's result, although the first attempt may also
+// have run on the server.
 func (r request) once(next sender) sender {
 	var sent bool
 	var outcome error

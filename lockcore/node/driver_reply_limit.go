@@ -12,13 +12,15 @@ import (
 // go-redis allocates as many elements as a reply announces, so a broken proxy can
 // make it panic or run out of memory.
 
-// The first limit is the default proto-max-bulk-len of Redis.
+// These are the longest string and the longest list that a reply may announce. maxStringLength is the default
+// proto-max-bulk-len of Redis.
 const maxStringLength, maxElements = 512 << 20, 1 << 24
 
 var errHugeReply = errors.New("invalid reply: it announces an impossible length; " +
 	"check any proxy in front of the server")
 
-// replyLimits follows the framing of a connection's replies, to reject a length before go-redis reads it.
+// replyLimits parses just enough of the RESP stream of a connection to see each announced length, and to reject an
+// excessive one before go-redis allocates memory for it.
 type replyLimits struct {
 	kind    byte  // first byte of the current line, 0 between lines
 	length  int64 // announced so far by that line, negative for a nil reply

@@ -18,7 +18,8 @@ type announcedError struct{ error }
 
 func (e announcedError) Unwrap() error { return e.error }
 
-// markingAnnounced returns a dialer that fails with an [announcedError] where that applies. given has the URL's addresses.
+// markingAnnounced wraps dial. given has the addresses in the URL. A failed dial to any other address returns an
+// [announcedError], until a dial to one such address has succeeded.
 func markingAnnounced(dial dialFunc, given []string) dialFunc {
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
@@ -57,8 +58,9 @@ func (n *Node) plaintextFailure(err error) error {
 	return plaintextError{err}
 }
 
-// redisHandshakeError is a TLS handshake with Redis that the other end has closed. The clients of other stores,
-// which have no maxclients, report the same stage.
+// redisHandshakeError says that a Redis server has closed the connection during the TLS handshake. The type lets
+// explainEarlyClose suggest maxclients as a cause only for Redis: dlock's clients of other stores report the stage TLS
+// too, but those stores have no such setting.
 type redisHandshakeError struct{ error }
 
 func (e redisHandshakeError) Unwrap() error { return e.error }

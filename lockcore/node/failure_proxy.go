@@ -11,13 +11,15 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// errProxy rejects such a proxy, since dlock could not work through it even without HELLO. The proxy also closes the
-// connection on SCAN, INFO and SUBSCRIBE. And it sends a script to the server of its first key, wherever the other keys
-// are.
+// errProxy is the error for a proxy like twemproxy, which closes the connection on HELLO. Leaving out HELLO would not
+// help: such a proxy also closes the connection on SCAN, INFO and SUBSCRIBE, and it sends a script to the server of the
+// script's first key, wherever the other keys are.
 var errProxy = errors.New("this is a proxy such as twemproxy: " +
 	"it replies to PING and closes the connection on HELLO; connect to the Redis server behind it")
 
-// proxyHook tells a proxy from a port that wants TLS. Both close the connection on HELLO.
+// proxyHook finds out why a connection was closed on HELLO, and returns errProxy if the cause is a proxy like
+// twemproxy. It needs a test connection for that, since a port that expects TLS closes the connection at the same
+// point.
 type proxyHook struct {
 	options *redis.Options
 	// greeted says that the server has replied to HELLO, and proxy that it is a proxy. Once either is set, no further

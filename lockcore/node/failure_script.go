@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// A server adds to a script's error where the script failed. Redis since 7.0 and Valkey append that (scriptTrace),
-// while older servers and embedded nodes put it in front (scriptFrame).
-// Neither helps a user, and the text in front also hides the error's code.
+// When a script fails, the server adds the script's hash and line number to the error. Redis since 7.0 and Valkey put
+// them at the end (scriptTrace), while older servers and embedded nodes put them in front (scriptFrame). They do not
+// help a user, and in front they also hide the error's code, such as NOPERM.
 var (
 	scriptTrace = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`\.? script: (?:[0-9a-f]{40}, )?on @user_script:[0-9]+\.?$`)

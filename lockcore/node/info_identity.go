@@ -13,11 +13,11 @@ import (
 
 // Identity tells apart the servers that one address leads to at different times.
 type Identity struct {
-	// Run is the run ID, which changes with each start. Histories has the replication IDs. A replica shares one of them
-	// with its primary, also after a promotion.
+	// Run is the run ID, which changes with each start. Histories has the replication IDs (master_replid and
+	// master_replid2). A replica has one of these IDs in common with its primary, even after it has been promoted.
 	Run       string
 	Histories []string
-	// Setup is what a restart keeps: the server's own port and its config file.
+	// Setup is the server's own port and the path of its config file. Unlike Run, it stays the same after a restart.
 	Setup  string
 	Uptime time.Duration
 }

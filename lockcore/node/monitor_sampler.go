@@ -11,16 +11,17 @@ import (
 	"time"
 )
 
-// Sampler is one connection on which a server reports the commands that it runs, in any number of short samples. The
-// samples show all clients' commands with their values, so they must never be printed. MONITOR writes nothing, so a
-// read-only node sends it.
+// Sampler is a connection that runs MONITOR on one server for short periods, which are called samples. A sample shows
+// all clients' commands with their values, so it must never be printed. MONITOR changes no data, so even a read-only
+// node may send it.
 //
 // A plain MONITOR whose reader stalls grows the server's memory until keys are evicted. This connection subscribes
 // first, so the pub/sub output buffer limit applies. MONITOR is not sent to a server that rejects SUBSCRIBE or WAIT.
 //
-// A sample is one write: INFO, SUBSCRIBE, MONITOR, WAIT, INFO, RESET and HELLO. The server therefore ends it whatever
-// happens to this process. If the next sample arrives during the WAIT, the server starts it directly after
-// the HELLO, before it runs another client's command. See [Sampler.IsSingle] for the servers where that is impossible.
+// The commands of a sample are sent all at once: INFO, SUBSCRIBE, MONITOR, WAIT, INFO, RESET and HELLO. WAIT serves as
+// a timer, and RESET ends MONITOR, so the server ends the sample whatever happens to this process. If the next sample's
+// commands arrive during the WAIT, the server starts that sample directly after the HELLO, before it runs another
+// client's command. See [Sampler.IsSingle] for the servers that allow only one sample per connection.
 //
 // Request and Close may be called during a Read. After any error, a Sampler can only be closed.
 type Sampler struct {
@@ -41,7 +42,7 @@ type Sampler struct {
 	commands int64
 }
 
-// awaitedReply is the next reply of a sample that is no line of MONITOR.
+// awaitedReply says which of a sample's own commands is the next to reply. Lines of MONITOR may come before that reply.
 type awaitedReply int
 
 const (
@@ -53,7 +54,7 @@ const (
 
 // SampleStart is what a server reports as it starts a sample.
 type SampleStart struct {
-	// Info is the reply to INFO, or "" if the server rejects INFO or the sampler is single.
+	// Info is the reply to INFO. It is "" if the server rejects INFO, or if [Sampler.IsSingle] is true.
 	Info string
 	// Missed is the number of commands that the server has run since the previous sample, if Counted is true.
 	Missed  int64
@@ -85,7 +86,7 @@ func (n *Node) openSampler(ctx context.Context) (*Sampler, error) {
 		s.conn = m
 		s.input.conn = m.conn
 		m.Reset(&s.input)
-		if s.isSingle { // RESET is known to work
+		if s.isSingle { // an earlier connection has tested RESET, and lost its login by it
 			return s.testPrecautions()
 		}
 		return s.testCommands(ctx)
@@ -93,8 +94,8 @@ func (n *Node) openSampler(ctx context.Context) (*Sampler, error) {
 	return s, err
 }
 
-// testPrecautions tests SUBSCRIBE and WAIT, which limit a sample. It sends the commands in further in the same write,
-// and leaves their replies unread.
+// testPrecautions tests the two commands that make MONITOR safe: SUBSCRIBE limits the server's output buffer, and WAIT
+// times the sample. Any further commands are sent along with those two, and the caller must read their replies.
 func (s *Sampler) testPrecautions(further ...[]string) error {
 	commands := append([][]string{{"SUBSCRIBE", monitorChannel}, wait(0)}, further...)
 	if err := s.conn.call(s.patience(), commands...); err != nil {
@@ -158,7 +159,8 @@ func (s *Sampler) readResetWithUsers() error {
 	return err
 }
 
-// readUser returns the reply to ACL WHOAMI. A rejection serves as well, since it names the user.
+// readUser returns the reply to ACL WHOAMI. If an ACL denies that command, it returns the error's text instead, which
+// also contains the user's name.
 func (s *Sampler) readUser() (string, error) {
 	kind, words, err := s.conn.readReply()
 	switch {
@@ -176,15 +178,16 @@ func (n *Node) hasCertificate() bool {
 	return c != nil && (len(c.Certificates) > 0 || c.GetClientCertificate != nil)
 }
 
-// patience is the timeout of a reply. An idle server checks its timers at its hz setting, at least once a second.
+// patience is how long to wait for a reply. It adds a second to the node's timeout, because an idle server notices the
+// end of a WAIT only hz times a second, and hz can be as low as 1.
 func (s *Sampler) patience() time.Duration { return s.node.timeout + time.Second }
 
 // IsSingle reports whether the connection ends with its first sample. That is so if the server rejects RESET, or
 // if RESET ends a login by certificate.
 func (s *Sampler) IsSingle() bool { return s.isSingle }
 
-// ResetErr is the error with which the server rejects RESET, or nil. Without RESET, a sample ends only once it
-// has been read.
+// ResetErr is the error with which the server rejects RESET, or nil. Without RESET, the server cannot stop MONITOR on
+// its own, and keeps sending until this process has read the whole sample.
 func (s *Sampler) ResetErr() error { return s.resetErr }
 
 // Close ends the running sample and the requested one.
@@ -193,7 +196,7 @@ func (s *Sampler) Close() error { return s.conn.Close() }
 // Request asks for a sample of d, which starts when the running one ends. It does not wait for a reply.
 // Call [Sampler.Next] before requesting another.
 func (s *Sampler) Request(ctx context.Context, d time.Duration) error {
-	hello, err := s.node.helloCommand(ctx) // RESET logs out
+	hello, err := s.node.helloCommand(ctx) // RESET logs the connection out, so each sample ends with a new login
 	if err != nil {
 		return s.node.redacted(err)
 	}
@@ -204,7 +207,7 @@ func (s *Sampler) Request(ctx context.Context, d time.Duration) error {
 		commands = [][]string{subscribe, {"MONITOR"}, wait(d), {"RESET"}, {"QUIT"}}
 	case s.hasInfo:
 		commands = [][]string{{"INFO"}, subscribe, {"MONITOR"}, wait(d), {"INFO", "stats"}, {"RESET"}, hello}
-	default: // The second WAIT returns at once. Its line has the time of the end.
+	default: // Without INFO, a second WAIT marks the end: it returns at once, and MONITOR shows it with a timestamp.
 		commands = [][]string{subscribe, {"MONITOR"}, wait(d), {"WAIT", "0", "1"}, {"RESET"}, hello}
 	}
 
@@ -241,9 +244,10 @@ func (s *Sampler) Next() (start SampleStart, err error) {
 	return start, s.input.setTimeout(s.length + s.patience())
 }
 
-// Read returns the lines of the running sample, then the integer reply to its WAIT, and then [io.EOF]. Any other reply
-// means that the sample has failed. The first and the last line are those of the sample's own commands, and so have its
-// times on the server's clock. If [Sampler.IsSingle] is true, that last line is missing.
+// Read returns the MONITOR lines of the running sample, then the integer reply to its WAIT, and then [io.EOF]. Any
+// other reply means that the sample has failed. The first and the last MONITOR line show commands of the sampler
+// itself, so their timestamps are the sample's start and end on the server's clock. If [Sampler.IsSingle] is true, that
+// last line is missing.
 func (s *Sampler) Read(p []byte) (int, error) {
 	if err := s.skipToLine(); err != nil {
 		return 0, s.node.redacted(err)
@@ -262,7 +266,8 @@ func (s *Sampler) Read(p []byte) (int, error) {
 	return io.ReadFull(s.conn, p[:len(part)])
 }
 
-// skipToLine reads the replies that end a sample. Lines of MONITOR may come between them.
+// skipToLine consumes replies to the commands that end a sample (WAIT, INFO, RESET and HELLO). It stops when the next
+// input is a MONITOR line or something unexpected, or when the sample is over.
 func (s *Sampler) skipToLine() error {
 	for !s.inLine && s.awaited != awaitsNothing {
 		head, err := s.conn.Peek(2)

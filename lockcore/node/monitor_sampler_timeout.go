@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// timedReader reads with a timeout. If this process was suspended when the timeout expired, it starts the timeout once
-// more. The reply may have arrived in time, so the first timeout says nothing about the server.
+// timedReader reads with a timeout. If it notices the timeout 100 ms or more after the deadline, this process was
+// probably suspended, and the reply may have arrived in time. It then tries once more, with a full timeout.
 type timedReader struct {
 	conn    net.Conn
 	timeout time.Duration
-	// deadline is zero if the timeout may not start again.
+	// deadline is when the timeout expires. It is zero once the second try has been used.
 	deadline time.Time
 }
 

@@ -8,32 +8,36 @@ import (
 )
 
 // The server buffers what a stalled listener does not read, and that buffer can grow until keys are evicted. A listener
-// therefore subscribes only for short leases. Each lease is a pipeline that ends itself:
+// therefore subscribes only for short periods, which this file calls leases; they are unrelated to the leases of locks.
+// Each lease is a pipeline in which WAIT serves as a timer, so the server ends the subscriptions on its own:
 //
 //	HELLO 3, SUBSCRIBE, PSUBSCRIBE, WAIT, PUNSUBSCRIBE, UNSUBSCRIBE, HELLO 2
 //
-// HELLO 2 pauses tracking, since a server sends no invalidations over RESP2. CLIENT TRACKING OFF would do that too, but
-// it drops the keys written in the same cycle of the server's event loop. On a quiet server, those are a tenth of all
-// writes.
+// HELLO 2 pauses tracking, since a server sends no invalidations over RESP2. CLIENT TRACKING OFF would pause it too,
+// but would discard the invalidations for keys written in the same cycle of the server's event loop. On a quiet server,
+// that loses a tenth of all writes.
 
 const (
 	// leasesAhead is how many leases are queued on the server, so that a late renewal leaves no gap.
 	leasesAhead = 3
 	// timerTick is how late an idle server ends a WAIT, with the default hz.
 	timerTick = 100 * time.Millisecond
-	// listenPatience is how long a server may be silent, beyond its timeout. A lease must be shorter.
+	// listenPatience is added to the node's timeout to get the longest wait for a reply. The server may send nothing
+	// during a whole lease, so a lease must be shorter than listenPatience.
 	listenPatience = 3 * time.Second
 )
 
-// invalidations is subscribed to so that the pub/sub output buffer limit applies as well.
+// invalidations is the command that subscribes to the channel of CLIENT TRACKING. Its purpose is to make the listener a
+// pub/sub client, whose output buffer the server limits.
 var invalidations = []string{"SUBSCRIBE", "__redis__:invalidate"}
 
 // Interest says what [Node.Listen] listens for.
 type Interest struct {
-	// Prefixes select the keys whose writes CLIENT TRACKING reports, and Patterns the channels.
+	// Prefixes are the key prefixes for which CLIENT TRACKING is to report writes. Patterns are the channel patterns
+	// for PSUBSCRIBE.
 	Prefixes, Patterns []string
-	// Terms is called for each renewal. It returns how long the server may go on sending if this
-	// process stalls, and those of Patterns that are wanted at present.
+	// Terms is called each time the listener renews its subscriptions. It returns how long the server may go on sending
+	// if this process stalls, and the subset of Patterns to subscribe to this time.
 	Terms func() (time.Duration, []string)
 }
 
@@ -42,15 +46,16 @@ type Interest struct {
 type Notice struct {
 	// Written are keys that tracking has reported.
 	Written []string
-	// Channel and Message are those of a publication.
+	// Channel and Message are set for a message that was published on a channel which matches a pattern.
 	Channel, Message string
-	// Gap says that the leases may have run out, so that notices may be missing.
+	// Gap says that the listener renewed its subscriptions too late, so it may have missed writes or messages.
 	Gap bool
 }
 
 // Listener is a connection on which one server reports writes. It is for one goroutine.
 type Listener struct {
-	// Tracks says that the server has accepted Interest.Prefixes, and Patterns are those it has accepted.
+	// Tracks is true if the server has accepted CLIENT TRACKING for Interest.Prefixes, and so reports writes to those
+	// keys. Patterns is the subset of Interest.Patterns for which the server allows PSUBSCRIBE.
 	Tracks   bool
 	Patterns []string
 
@@ -155,8 +160,9 @@ func (l *Listener) nextLease() [][]string {
 	return append(append(begin, end...), []string{"HELLO", "2"})
 }
 
-// Next waits for a notice, at most for some seconds. Leases are renewed only while it is called. After an error the
-// listener cannot be used again, and the caller should cancel its context.
+// Next waits for a notice, and fails if the server is silent for a few seconds. Only Next renews the subscriptions, so
+// call it in a loop. After an error the listener cannot be used again, and the caller should cancel the context that it
+// gave to [Node.Listen].
 func (l *Listener) Next() (Notice, error) {
 	_ = l.m.conn.SetDeadline(time.Now().Add(l.patience)) // a closed connection fails the read too
 	kind, words, err := l.m.readReply()

@@ -34,9 +34,9 @@ func (n *Node) Peek(ctx context.Context, cmds []redis.Cmder) (Peeked, error) {
 	}
 }
 
-// uncheckedConnections counts the idle connections that a request may get although they are closed or retired.
-// It is 0 except on Windows, where go-redis does not check for that. It is also 0 for a whole cluster, whose idle
-// connections may lead to other servers.
+// uncheckedConnections returns how many idle connections go-redis might hand to a request although they are closed or
+// retired. That happens only on Windows, where go-redis does not check a connection before it reuses it; elsewhere the
+// result is 0. It is also 0 for a whole cluster, whose count would include the connections to unrelated servers.
 func (n *Node) uncheckedConnections() uint32 {
 	if runtime.GOOS != "windows" || n.topology == Cluster {
 		return 0
@@ -79,8 +79,9 @@ func (n *Node) CheckNoTouch(ctx context.Context) NoTouch {
 	return state
 }
 
-// mayUseNoTouch is false for a server of a cluster, whatever its HELLO says. It is also false for a node without a
-// [handshakeHook], whose state stays unknown.
+// mayUseNoTouch reports whether CLIENT NO-TOUCH is known to be safe and has not been rejected. It is false for a server
+// of a cluster, whatever its HELLO says. It is also false for a borrowed node and for a sentinel or cluster URL: those
+// have no [handshakeHook] to check the server's version.
 func (n *Node) mayUseNoTouch() bool { return n.whole == nil && n.noTouch.isAllowed() }
 
 func isWriteOrScript(cmd redis.Cmder) bool {
@@ -106,12 +107,13 @@ func (n *Node) sendPlain(ctx context.Context, cmds []redis.Cmder) (Peeked, error
 	return Peeked{Commands: len(cmds)}, err
 }
 
-// sendWithNoTouch sends reads between CLIENT NO-TOUCH ON and OFF. The mode ends with the pipeline, since releases use
-// the same connections.
+// sendWithNoTouch sends reads between CLIENT NO-TOUCH ON and OFF. The mode must end within the pipeline: the release of
+// a lock may use the same connection next, and a write in that mode can crash some servers.
 func (n *Node) sendWithNoTouch(ctx context.Context, reads []redis.Cmder) (Peeked, error) {
 	support := n.noTouch
 	if support.hasBeenTried.Swap(true) {
-		select { // so that concurrent reads cause only one denial
+		// Wait for the first attempt, so that a server that denies the command gets it only once.
+		select {
 		case <-support.firstTryDone:
 		case <-ctx.Done():
 		}
@@ -134,7 +136,7 @@ func (n *Node) sendWithNoTouch(ctx context.Context, reads []redis.Cmder) (Peeked
 		// A long script or a change of the ACL made the server reject OFF. A connection is still in the mode, so all
 		// current connections are retired.
 		n.endpoint.demotion.generation.Add(1)
-	case ClosedByPeer(err) && support.get() != NoTouchAccepted: // as a proxy does on a command that it does not know
+	case ClosedByPeer(err) && support.get() != NoTouchAccepted: // a proxy may hang up on an unknown command
 		support.advance(NoTouchRemoved)
 		for _, cmd := range reads {
 			cmd.SetErr(nil)

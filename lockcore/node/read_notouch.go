@@ -19,8 +19,8 @@ import (
 // NoTouch says whether [Node.Peek] uses CLIENT NO-TOUCH on a server, or why not.
 type NoTouch int32
 
-// A node's state only moves down this list. It never returns to an earlier one, since the connection that has ruled out
-// CLIENT NO-TOUCH may still be in the pool.
+// A node's state only moves down this list, and never back. Even if a later connection reaches a safe server, the pool
+// may still have a connection to the server on which CLIENT NO-TOUCH was found unsafe.
 const (
 	NoTouchUnknown       NoTouch = iota // the server has not replied
 	noTouchUntried                      // the server is safe, and has not replied to the command yet
@@ -31,8 +31,9 @@ const (
 	NoTouchInCluster                    // the server is in cluster mode
 )
 
-// noTouchOf decides from a reply to HELLO whether the mode is safe. INFO is not used, since it needs a permission, and
-// the next connection may reach another server.
+// noTouchOf decides from a reply to HELLO whether CLIENT NO-TOUCH is safe. HELLO is sent on every new connection, so it
+// covers each server that the address leads to. INFO would describe only one connection's server, and needs a
+// permission.
 func noTouchOf(hello map[string]any) NoTouch {
 	switch {
 	case hello["mode"] == "cluster":
@@ -74,7 +75,8 @@ func parseRelease(version string) []int {
 	return []int{major, minor, patch}
 }
 
-// noTouchSupport is what the connections to one server have shown. The nodes for its databases share it.
+// noTouchSupport records whether CLIENT NO-TOUCH can be used on one server. Nodes for different databases of that
+// server share one noTouchSupport.
 type noTouchSupport struct {
 	state        atomic.Int32 // a NoTouch
 	hasBeenTried atomic.Bool
@@ -96,9 +98,9 @@ func (s *noTouchSupport) isAllowed() bool {
 	return state == noTouchUntried || state == NoTouchAccepted
 }
 
-// MarshalBinary returns the argument of CLIENT NO-TOUCH: "on" only if the mode is still allowed. go-redis calls it
-// while it writes the command. The decision thus includes the HELLO of a connection that was opened for this very
-// pipeline.
+// MarshalBinary lets s itself be the argument of CLIENT NO-TOUCH: it encodes as "on" if the mode is still allowed, and
+// otherwise as "off". This puts off the choice until go-redis writes the command. If go-redis has just opened a new
+// connection for the pipeline, and its HELLO has shown an unsafe server, that server gets "off".
 func (s *noTouchSupport) MarshalBinary() ([]byte, error) {
 	if s.isAllowed() {
 		return []byte("on"), nil
@@ -121,7 +123,7 @@ func (h handshakeHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		err := next(ctx, cmd)
 		hello, isTyped := cmd.(*redis.MapStringInterfaceCmd) // only go-redis's own HELLO has this type
 		switch {
-		case err == nil && cmd.Name() == "auth": // it follows only a HELLO that has failed
+		case err == nil && cmd.Name() == "auth": // go-redis sends AUTH only if HELLO failed, so the version is unknown
 			h.node.noTouch.advance(NoTouchUnsafeVersion)
 		case !isTyped || cmd.Name() != "hello":
 		case err == nil:
@@ -133,9 +135,10 @@ func (h handshakeHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	}
 }
 
-// connectsWithoutHello reports whether go-redis goes on to use a connection whose HELLO has failed. It is false for a
-// full server and for a wrong password, after which AUTH decides. Those failures are temporary, and must not turn
-// CLIENT NO-TOUCH off for the rest of the process.
+// connectsWithoutHello reports whether go-redis goes on to use a connection whose HELLO has failed with err, so that
+// the server's version stays unknown. It is false for a server at maxclients and for a wrong password, which are
+// temporary and must not turn CLIENT NO-TOUCH off for the rest of the process. If go-redis then logs in with AUTH after
+// all, [handshakeHook] sees that command.
 func connectsWithoutHello(err error) bool {
 	_, isFatal := errors.AsType[*StageError](helloFailure(err))
 	return !isFatal && !redis.HasErrorPrefix(err, "WRONGPASS")

@@ -10,23 +10,38 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A TLS handshake costs a server as much as hundreds of commands. If clients give up each one that has to wait, and
-// begin another, a restarted server does nothing else. So all TLS connections of a node to one address pass one
-// [tlsDialer]: those of the pool, of subscriptions, and those outside of both.
+// When a node dials again:
+//
+//   - The pool dials when a request finds no free connection. The watch dials 100 ms after its connection has failed.
+//     The subscription to a single server dials only when it is needed.
+//   - If a dial of the watch gets no reply, another is added every 100 ms (reconnect_overlap.go).
+//   - When a primary has become a replica, its connections are retired, so the next request dials
+//     (reconnect_demotion.go).
+//   - After a TLS connection has failed, only one setup runs at a time. If that setup gets no reply, a holder begins
+//     another after 1 s, and other programs after 3 s (reconnect_state.go).
+//   - If the server may just have a queue of handshakes, a holder sends a probe instead of that second setup. It begins
+//     the setup once the probe shows that the first connection is lost (reconnect_probe.go).
+//   - After a TLS connection has failed, the watch connects before the pool. If the server was slow to reply, the
+//     watch's connection carries the pool's requests for up to a minute (reconnect_standin.go).
 
-// handshakes has the dialers of a node and its duplicates.
+// A TLS handshake costs a server as much as hundreds of commands. If clients abandon every slow handshake and begin
+// another, a restarted server does nothing but handshakes. So one [tlsDialer] makes all TLS connections of a node to
+// one address: for the pool, for subscriptions, and for dedicated connections.
+
+// handshakes has a [tlsDialer] for each address. A node shares it with the nodes that [Node.Duplicate] makes of it.
 type handshakes struct {
-	node *Node // whose Close ends them
+	node *Node // closing this node ends all the dialers
 
-	main atomic.Pointer[tlsDialer] // that of a single server, or of the primary behind sentinels
+	main atomic.Pointer[tlsDialer] // the dialer to a single server, or to the primary behind sentinels
 
 	mu      sync.Mutex
 	dialers map[string]*tlsDialer // by address
 	primary string                // the address that the sentinels have named last
 }
 
-// AddLeases counts the valid leases that depend on the node, and takes a negative number for those that have ended.
-// While there is one, a TLS handshake that gets no reply holds the next one back for only a second.
+// AddLeases adds count to the number of valid leases that depend on the node. count is negative for leases that have
+// ended. While the number is above 0, the node dials as a holder: if a TLS handshake gets no reply, the node tries
+// again after only a second.
 func (n *Node) AddLeases(count int64) { n.leases.Add(count) }
 
 func (n *Node) hasLeases() bool { return n.leases.Load() > 0 || n.whole != nil && n.whole.hasLeases() }
@@ -41,7 +56,8 @@ func (n *Node) dialerTo(addr string) *tlsDialer {
 	if d := h.dialers[addr]; d != nil {
 		return d
 	}
-	// Where servers get a new address with each start, there would be ever more. A forgotten dialer empties by itself.
+	// Start a new map when it is full, since servers that get a new address with each start would make it grow for
+	// ever. A dropped dialer needs no cleanup: its setups and spare connections time out.
 	if h.dialers == nil || len(h.dialers) >= maxServers {
 		h.dialers = make(map[string]*tlsDialer)
 	}
@@ -53,13 +69,14 @@ func (n *Node) dialerTo(addr string) *tlsDialer {
 	return d
 }
 
-// primaryNetwork stands for "tcp" in a dial to the primary behind sentinels. go-redis has one dialer for that and for
-// the sentinels themselves, and passes the network on.
+// primaryNetwork replaces "tcp" in a dial to the primary behind sentinels. go-redis calls the same dial function for
+// the primary and for the sentinels, and this value lets the function tell them apart.
 const primaryNetwork = "tcp to the primary"
 
 var errSwitched = errors.New("the sentinels have named another primary")
 
-// followingPrimary returns a dialer that ends the handshakes with a primary once it is asked for the next one.
+// followingPrimary wraps dial. When the wrapper is asked to dial a primary at a new address, it first aborts the
+// pending TLS handshakes with the previous primary.
 func (n *Node) followingPrimary(dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		if network == primaryNetwork {
@@ -80,7 +97,8 @@ func (h *handshakes) switchPrimary(addr string) {
 	h.primary = addr
 }
 
-// primaryHook marks the dials of a failover client. Its clients for the sentinels have no hooks.
+// primaryHook sets the network of a failover client's dials to primaryNetwork. Dials to the sentinels keep "tcp", since
+// go-redis makes them with separate clients that have no hooks.
 type primaryHook struct{}
 
 func (primaryHook) DialHook(next redis.DialHook) redis.DialHook {

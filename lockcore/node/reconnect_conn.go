@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// maxSpares are enough for a Locker's pool, watch and subscription. More would take places near maxclients.
+	// maxSpares allows one spare connection each for a Locker's pool, watch and subscription. More spares would only
+	// use up connections of a server that is close to maxclients.
 	maxSpares = 3
-	// longestLogin is the number of replies after which a connection has certainly served a request.
+	// longestLogin is more replies than any login takes. A connection that has had this many has served a real request.
 	longestLogin = 8
 )
 
@@ -32,8 +33,9 @@ func (d *tlsDialer) keepSpare(s *setup) {
 	}
 }
 
-// prepareSpare replaces a wasted connection after the pause, unless a dial has begun a setup by then. Otherwise a
-// request whose time suffices for a handshake or for a login, but not for both, would never succeed.
+// prepareSpare runs after a timeout has closed a connection during its login. It waits for pause, and then begins a
+// setup whose connection becomes a spare, unless a dial has begun a setup by then. Without the spare, a request whose
+// timeout is long enough for a handshake or for a login, but not for both, would never succeed.
 func (d *tlsDialer) prepareSpare(pause time.Duration) {
 	wasted := time.Now()
 	select {
@@ -50,11 +52,12 @@ func (d *tlsDialer) prepareSpare(pause time.Duration) {
 	}
 	ctx, cancel := context.WithTimeout(d.life, d.limit)
 	defer cancel()
-	own, _ := d.begin(ctx, c) // the next request meets the same error
+	own, _ := d.begin(ctx, c) // an error needs no report, since the next request dials and gets its own
 	own.leave()
 }
 
-// takeSpare returns nil if there is none that the server has left open.
+// takeSpare returns a spare connection that is still usable, or nil. It closes the unusable spares that it comes
+// across.
 func (d *tlsDialer) takeSpare() *setup {
 	for {
 		select {
@@ -74,7 +77,8 @@ func (d *tlsDialer) takeSpare() *setup {
 	}
 }
 
-// isOpenAndQuiet has to read, since the session tickets of TLS 1.3 look like data on the socket.
+// isOpenAndQuiet reports whether the server has neither closed conn nor sent data on it. It reads through TLS, since a
+// look at the raw socket would mistake the session tickets of TLS 1.3 for data.
 func isOpenAndQuiet(conn net.Conn) bool {
 	const patience = 2 * time.Millisecond // with a deadline that has passed, nothing would be read
 	if conn.SetReadDeadline(time.Now().Add(patience)) != nil {
@@ -94,11 +98,12 @@ const (
 	connIdle
 	connAwaitsReply
 	connOverdue // a read has timed out while it awaited a reply
-	connClosed  // for its user; it may be a spare again
+	connClosed  // its user has closed it; if it was never used, the socket stays open as a spare
 )
 
-// dialedConn reports its failures to the dialer. If it is closed before its first use, it becomes a spare again:
-// after an outage, go-redis dials once only as a test.
+// dialedConn is a connection that a [tlsDialer] has handed out, and it reports its failures to that dialer. If it is
+// closed before its first use, it becomes a spare again. That saves a handshake after an outage, when go-redis dials
+// just to test the server and closes the connection at once.
 type dialedConn struct {
 	net.Conn
 	dialer *tlsDialer
@@ -108,7 +113,7 @@ type dialedConn struct {
 	replies atomic.Int64
 }
 
-// claim reports whether the connection is its user's, which it then stays.
+// claim marks the connection as used, so that Close no longer turns it into a spare. It returns false after Close.
 func (c *dialedConn) claim() bool {
 	c.state.CompareAndSwap(connUnused, connIdle)
 	return c.state.Load() != connClosed
@@ -133,7 +138,7 @@ func (c *dialedConn) Read(b []byte) (int, error) {
 		if isReply && c.replies.Add(1) == longestLogin {
 			c.dialer.recordService()
 		}
-	case errors.Is(err, os.ErrDeadlineExceeded): // the user may still wait, so only Close reports it
+	case errors.Is(err, os.ErrDeadlineExceeded): // the caller may read again, so only Close reports the timeout
 		c.state.CompareAndSwap(connAwaitsReply, connOverdue)
 	case err != nil && c.state.Load() != connClosed:
 		c.dialer.recordFailure(err)

@@ -13,19 +13,20 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// After a planned failover behind one address, only new connections reach the new primary. The open ones stay on the
-// old server, which is now a replica. A node then retires them: each finishes its request, and is not used again.
+// After a planned failover behind one address, only new connections reach the new primary. The open connections stay on
+// the old server, which has been demoted to a replica. The node then retires those connections.
 //
-// A write shows the demotion by READONLY, and the next request tries the address again. Reads succeed on a replica,
-// so a reader reports the role, and keeps its connections until a new one has reached a primary.
+// A write notices the demotion by the error READONLY, and the next request dials the address again. Reads succeed on a
+// replica, so code that only reads must pass the server's role to [Node.FollowPrimary]. In that case the node keeps its
+// connections until a test connection has reached a primary.
 
-// The address may follow late, or never. The pause between attempts is a quarter of the time since the demotion,
-// within these bounds.
+// The address may be switched to the new primary late, or never. So the pause between two test connections is a quarter
+// of the time since the demotion, within these bounds.
 const shortestRedialPause, longestRedialPause = time.Second, time.Minute
 
 // demotion is the hook and the state with which a node leaves a server that has become a replica.
 type demotion struct {
-	generation atomic.Int64 // connections of an earlier one are retired
+	generation atomic.Int64 // adding 1 retires all connections that were dialed before
 
 	mu         sync.Mutex
 	wasPrimary bool
@@ -38,8 +39,8 @@ type demotion struct {
 // If the node's address has led to a primary and the reply is a replica's, it tries a new connection, with backoff.
 // It reports whether the node has moved to a new primary, so that the reply is outdated.
 //
-// A server that has been a replica from the start is left alone. So are those of sentinels and clusters, which
-// announce the new primary, and a client that was given to [FromClient].
+// It does nothing if the server has been a replica from the start, or if the node is borrowed. It also does nothing for
+// the servers of sentinels and clusters, since those announce the new primary's address.
 func (n *Node) FollowPrimary(ctx context.Context, role string, sent time.Time) (moved bool) {
 	if n.topology != Single || n.borrowed || n.endpoint.isAnnounced {
 		return false
@@ -105,7 +106,7 @@ func (d *demotion) DialHook(next redis.DialHook) redis.DialHook {
 	}
 }
 
-// ProcessHook is no [relay], which would allocate for each command of a lock.
+// ProcessHook is written out instead of using [relay], which would allocate memory for each command of a lock.
 func (d *demotion) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		generation := d.generation.Load()
@@ -120,8 +121,8 @@ func (d *demotion) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Pro
 	}
 }
 
-// retireIfReadOnly passes on the result of a request. go-redis discards only the connection that got READONLY, so
-// each of the others would fail a write too.
+// retireIfReadOnly returns err, and retires all of the node's connections if err is READONLY. go-redis discards only
+// the connection that got this error, so each other pooled connection would fail one write too.
 func (d *demotion) retireIfReadOnly(generation int64, err error) error {
 	if err != nil && Classify(err) == Replica {
 		d.generation.CompareAndSwap(generation, generation+1)
@@ -131,8 +132,10 @@ func (d *demotion) retireIfReadOnly(generation int64, err error) error {
 
 var errRetired = fmt.Errorf("another server may have this address now: %w", net.ErrClosed)
 
-// retirableConn fails the check that go-redis makes before it reuses a connection, once it is retired.
-// Closing it instead could lose the reply to a write on the new primary.
+// retirableConn is a connection that can be retired. go-redis calls SyscallConn to check a pooled connection before it
+// reuses it. For a retired connection that call fails, and go-redis discards the connection. Closing retired
+// connections at once would be unsafe: one may already lead to the new primary, and be waiting for the reply to a
+// write.
 type retirableConn struct {
 	net.Conn
 	of         *demotion
@@ -158,7 +161,8 @@ func (c *retirableConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// noSocket passes the check of a connection that has no socket, such as a pipe to a tunnel.
+// noSocket is a [syscall.RawConn] that does nothing. It lets a connection without a socket, such as a pipe to a tunnel,
+// pass the check that go-redis makes before it reuses a connection.
 type noSocket struct{}
 
 func (noSocket) Control(func(uintptr)) error    { return nil }

@@ -10,19 +10,12 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// setupLimit is how long an accepted connection is kept without a reply, or without a dial that takes it.
+// setupLimit is how long a setup waits for each reply of the server, and how long a spare connection waits for a dial
+// to take it. The connection is closed after that time.
 const setupLimit = 10 * time.Second
 
-// tlsDialer makes the TLS connections to one address. A setup outlasts the dial that has begun it, and its
-// connection then serves the next dial. When a node dials again:
-//
-//   - The pool dials for a request that finds no connection. The watch of a Locker redials 100 ms after a failure,
-//     and a single server's subscription only when it is needed.
-//   - If a dial of the watch gets no reply, reconnect_overlap.go adds another every 100 ms.
-//   - After a demotion, reconnect_demotion.go retires the connections, so that the next request dials.
-//   - After a failure, one setup runs at a time. A holder begins another after 1 s of silence, and others after 3 s.
-//   - If the silence may be the server's queue, a holder sends a probe instead, and dials once that shows a loss.
-//   - After a failure, the watch connects first. If that was late, it stands in for the pool for up to a minute.
+// tlsDialer makes the TLS connections to one address. A setup goes on even if the dial that began it has timed out, and
+// the next dial then gets its connection. The top of reconnect.go says when a node dials again.
 type tlsDialer struct {
 	node   *Node
 	life   context.Context
@@ -31,31 +24,34 @@ type tlsDialer struct {
 	spares chan *setup
 
 	mu      sync.Mutex
-	latest  connector // of the last setup, for probes and spares
+	latest  connector // how the last setup connected; probes and prepareSpare connect the same way
 	pending []*setup  // oldest first
 	changed *change
 	history
 }
 
-// setup is an accepted connection that has carried no request. It has one owner at a time.
+// setup is a new connection that the server has accepted, and that has carried no request yet. Only one goroutine uses
+// the connection at a time.
 type setup struct {
 	raw, conn  net.Conn // without and with TLS
 	generation int64    // see [demotion]
 	accepted   time.Time
-	awaits     Stage // TLS, or Hello for the reply to PING; the dialer's mutex guards it
-	expires    time.Time
-	keep       func() bool // stops the expiry of a spare, and reports whether that was in time
+	// awaits is TLS during the handshake, and Hello while the reply to PING is pending. The dialer's mutex guards it.
+	awaits  Stage
+	expires time.Time
+	keep    func() bool // stops the expiry of a spare, and reports whether that was in time
 }
 
 // change wakes the dials that wait for their turn.
 type change struct {
 	happened chan struct{}
-	failure  error // which all of them would meet one after the other
+	failure  error // if set, dials without a setup of their own return this error instead of trying in turn
 }
 
 // connector has the two steps of a new connection.
 type connector struct {
-	// node is the one that dials. A duplicate is closed before its dialer, and go-redis dials in the background.
+	// node is the node that wants the connection. It may be a duplicate, which is closed while the shared dialer lives
+	// on. go-redis dials in the background, so connect checks node to stop dialing for a closed duplicate.
 	node    *Node
 	dial    func(context.Context) (net.Conn, error)
 	encrypt func(context.Context, net.Conn) (net.Conn, error)
@@ -74,7 +70,8 @@ func newTLSDialer(n *Node) *tlsDialer {
 	return d
 }
 
-// connect returns a spare connection or a new one. It returns when ctx ends, whatever has become of its setup.
+// connect returns a spare connection or a new one. When ctx ends it returns an error at once, but a setup that it has
+// begun goes on in the background.
 func (d *tlsDialer) connect(ctx context.Context, c connector) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.limit) // the context of a subscription has no deadline
 	defer cancel()
@@ -82,7 +79,8 @@ func (d *tlsDialer) connect(ctx context.Context, c connector) (net.Conn, error) 
 	var own *ownSetup
 	defer func() { own.leave() }()
 	for c.node.life.Err() == nil {
-		wait, changed := d.turn(ctx, own != nil) // first, so that no spare comes unnoticed
+		// Get changed before looking for a spare, so that a spare that arrives in between still wakes this dial.
+		wait, changed := d.turn(ctx, own != nil)
 		if c.node.defersToDedicated(ctx, d) {
 			wait = dialEvery
 		} else if s := d.takeSpare(); s != nil {
@@ -108,7 +106,7 @@ func (d *tlsDialer) connect(ctx context.Context, c connector) (net.Conn, error) 
 			if own == nil && changed.failure != nil {
 				return nil, changed.failure
 			}
-		case <-time.After(min(wait, dialEvery)): // a lease may begin meanwhile, or the state change
+		case <-time.After(min(wait, dialEvery)): // check again, since a new lease or state can shorten the wait
 		case <-c.node.life.Done():
 		case <-d.life.Done():
 			return nil, d.whyEnded()
@@ -119,9 +117,10 @@ func (d *tlsDialer) connect(ctx context.Context, c connector) (net.Conn, error) 
 	return nil, &StageError{TLS, redis.ErrClosed}
 }
 
-// ownSetup is the setup that a dial has begun, for as long as the dial waits for it. It may be nil.
+// ownSetup is a dial's handle on the setup that it has begun. The dial receives the outcome from result, or closes left
+// when it stops waiting. The methods accept a nil *ownSetup, which stands for no setup.
 type ownSetup struct {
-	result chan setupResult // unbuffered, so that either the dial or the dialer has the connection
+	result chan setupResult // unbuffered, so that a connection is never sent to a dial that has left
 	left   chan struct{}
 }
 
@@ -143,8 +142,10 @@ func (o *ownSetup) leave() {
 	}
 }
 
-// begin dials, and starts a setup. It returns none if another dial has been faster, and is to be waited for.
-// Dials themselves never wait for each other, since one whose packets were dropped learns nothing.
+// begin opens a TCP connection, and starts a setup on it. It returns nil, nil if the caller is to wait after all,
+// because another dial has meanwhile begun a setup or left a spare.
+// Only setups take turns, and TCP connects do not: a connect whose packets were dropped would hold up the others
+// although the server may be back.
 func (d *tlsDialer) begin(ctx context.Context, c connector) (*ownSetup, error) {
 	if d.life.Err() != nil {
 		return nil, d.whyEnded()
@@ -154,7 +155,7 @@ func (d *tlsDialer) begin(ctx context.Context, c connector) (*ownSetup, error) {
 	if err != nil {
 		return nil, &StageError{Dial, err}
 	}
-	if ctx.Err() != nil { // as for all but one of overlapping dials
+	if ctx.Err() != nil { // for example, because another of the overlapping dials has connected first
 		_ = raw.Close()
 		return nil, &StageError{Dial, ctx.Err()}
 	}
@@ -178,8 +179,10 @@ func (d *tlsDialer) dial(ctx context.Context, c connector) (net.Conn, error) {
 	return raw, err
 }
 
-// setUp gives the connection to its dial, or else keeps it as a spare. After a failure it first awaits the reply to
-// a PING: Redis completes handshakes long before it serves commands, and go-redis closes a connection whose login is late.
+// setUp runs the TLS handshake, and gives the connection to the dial that began it. If that dial has left, the
+// connection becomes a spare.
+// After a failure, setUp also waits for the reply to a PING. A busy Redis completes handshakes long before it serves
+// commands, so go-redis would time out in the login and close the new connection.
 func (d *tlsDialer) setUp(s *setup, c connector, own *ownSetup) {
 	err := d.await(s, func(ctx context.Context) (err error) {
 		s.conn, err = c.encrypt(ctx, s.raw)
@@ -221,7 +224,7 @@ func (d *tlsDialer) setupError(stage Stage, cause error) error {
 	switch {
 	case d.life.Err() != nil:
 		return d.whyEnded()
-	case errors.Is(cause, errNoRedis): // its advice is for a tunnel
+	case errors.Is(cause, errNoRedis): // the text of errNoRedis has advice that fits only a tunnel
 		return &StageError{stage, errNoReply}
 	case stage == Hello:
 		return errors.Unwrap(helloFailure(cause))

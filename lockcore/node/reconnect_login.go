@@ -9,17 +9,18 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// go-redis logs in on behalf of a request, and closes the connection if that request's time runs out. On a busy or
-// distant TLS server, each attempt could end so. A PING with a long timeout logs in instead, in the background.
+// go-redis logs a new connection in as part of the first request, and closes the connection if that request times out.
+// On a busy or distant TLS server, every request could time out during the login. So a PING with a long timeout is sent
+// in the background first, and leaves a logged-in connection in the pool.
 
-// backgroundLogin is one such PING.
+// backgroundLogin is a PING in the background that makes the pool connect and log in.
 type backgroundLogin struct {
 	began time.Time
 	done  chan struct{}
 	err   error
 }
 
-// sharedLogin lets all requests wait for one connection.
+// sharedLogin lets concurrent requests wait for the same [backgroundLogin], instead of each opening a connection.
 type sharedLogin struct {
 	mu      sync.Mutex
 	pending *backgroundLogin // the latest, or nil
@@ -29,11 +30,13 @@ type sharedLogin struct {
 // It is false for a cluster and for [FromClient].
 func (n *Node) IsInDoubt() bool { return n.mainDialer().currentState() != serverHealthy }
 
-// IsBusy is IsInDoubt for a server that has just taken more than a second for one step of a new connection.
+// IsBusy reports whether the TLS server seems overloaded: within the last 10 s, it has taken more than a second to
+// reply to the handshake or the PING of a new connection. IsBusy implies [Node.IsInDoubt].
 func (n *Node) IsBusy() bool { return n.mainDialer().currentState() == serverBusy }
 
-// AwaitLogin returns when the pool has a connection that replies, or ctx ends. The login goes on after that, so that
-// its connection serves the next caller. No request is sent late that way, which could shorten a TTL.
+// AwaitLogin returns when the pool has a connection that replies, or when ctx ends. If ctx ends first, the login goes
+// on, and the next caller gets its connection. Only a PING stays pending, and never the caller's own request: a renewal
+// that reached the server late could shorten a TTL that has been extended since.
 func (d *Driver) AwaitLogin(ctx context.Context) error {
 	login := d.joinLogin()
 	select {
@@ -70,7 +73,8 @@ func (d *Driver) joinLogin() *backgroundLogin {
 	return login
 }
 
-// pingPatiently takes an error reply for a success, since the caller's request gets its own.
+// pingPatiently sends a PING with a long timeout. An error reply counts as success: it shows that the connection works,
+// and if the error matters, the caller's request will get it too.
 func (d *Driver) pingPatiently() error {
 	client, isOneServer := d.client.(*redis.Client)
 	if !isOneServer {

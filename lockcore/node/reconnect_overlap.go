@@ -11,23 +11,26 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// In an outage that drops packets, a dial learns of the server's return only when the kernel repeats its SYN, which
-// takes a second or more. A shorter timeout would never connect to a distant server, so the dials overlap instead.
+// In an outage that drops packets, a dial notices that the server is back only when the kernel repeats its SYN, which
+// takes a second or more. Redialing with a short timeout would be quicker, but could never connect to a distant server.
+// So new dials are started while the earlier ones are still waiting.
 
 const (
 	dialEvery = 100 * time.Millisecond
 	maxDials  = 8
 )
 
-// overlappingDials makes one connection. Only the goroutine that calls run uses its fields.
+// overlappingDials runs several dials at once to get one connection. Only the goroutine that calls run uses its fields.
 type overlappingDials struct {
-	dial         func(context.Context) (net.Conn, error)
-	limit        time.Duration // of each dial
-	mayWaitFirst bool          // for the sentinels to name the address, or for its turn in a [tlsDialer]
+	dial  func(context.Context) (net.Conn, error)
+	limit time.Duration // of each dial
+	// mayWaitFirst says that a dial may have to wait before it sends a packet: for the sentinels to name the address,
+	// or for its turn in a [tlsDialer].
+	mayWaitFirst bool
 
-	inFlight []*dialAttempt // oldest first, until they have returned
-	chosen   *dialAttempt   // the first that has connected, which alone goes on to TLS
-	// These are unbuffered, so that a dial waits for the decision about it.
+	inFlight []*dialAttempt // the dials that have not returned yet, oldest first
+	chosen   *dialAttempt   // the first dial whose TCP connect has succeeded; only it goes on to TLS
+	// Both channels are unbuffered, so that a dial blocks until run has received its report.
 	connected chan *dialAttempt
 	returned  chan dialResult
 }
@@ -57,7 +60,7 @@ func dialOverlapping(ctx context.Context, n *Node, o *redis.Options, isUrgent fu
 	}
 	network := o.Network
 	if n.topology == Sentinel && !n.borrowed {
-		network = primaryNetwork // as primaryHook does for the client's own dials
+		network = primaryNetwork // primaryHook would set this, but these dials bypass the client's hooks
 	}
 	d := overlappingDials{
 		dial: func(ctx context.Context) (net.Conn, error) { return o.Dialer(ctx, network, o.Addr) },
@@ -99,16 +102,21 @@ func (d *overlappingDials) run(ctx context.Context, isUrgent func() bool) (net.C
 	}
 }
 
-// mayBegin allows only one lookup at a time. go-redis queues them, and one that is canceled in that queue closes the
-// subscription that an earlier one has made. The client would then miss the next failover, and stay on the old primary.
-// Dials that wait for their turn would all begin a handshake when that comes.
+// mayBegin reports whether another dial may be added. None is added while an earlier dial has yet to start its TCP
+// connect:
+//
+//   - That dial may be asking the sentinels for the address. go-redis queues such lookups, and canceling a queued
+//     lookup closes the client's subscription to the sentinels. The client would then miss the next failover.
+//   - That dial may be waiting for its turn in a [tlsDialer]. Several waiting dials would all begin a handshake at
+//     once.
 func (d *overlappingDials) mayBegin() bool {
 	hasNotStarted := func(a *dialAttempt) bool { return !a.hasStarted.Load() }
 	isWaiting := d.mayWaitFirst && slices.ContainsFunc(d.inFlight, hasNotStarted)
 	return d.chosen == nil && len(d.inFlight) < maxDials && !isWaiting
 }
 
-// isFinal reports whether a dial's result is that of all. A reply, such as a sentinel's error, is the caller's to judge.
+// isFinal reports whether run should return r, instead of waiting for the other dials. An error that a server has sent,
+// such as a sentinel's, is final too, and the caller decides whether to retry.
 func (d *overlappingDials) isFinal(r dialResult) bool {
 	switch {
 	case d.chosen != nil:
@@ -120,7 +128,8 @@ func (d *overlappingDials) isFinal(r dialResult) bool {
 }
 
 func (d *overlappingDials) choose(first *dialAttempt) {
-	// A dialer may keep its context for connections that it makes after it has returned.
+	// Ignore a report for a dial that was canceled or has returned. A program's dialer may keep the context, and so
+	// trigger the ConnectDone hook for unrelated connections later.
 	if first.isAbandoned || !slices.Contains(d.inFlight, first) {
 		return
 	}
@@ -132,7 +141,8 @@ func (d *overlappingDials) choose(first *dialAttempt) {
 	}
 }
 
-// begin starts a dial, and makes room for the next one. The oldest keeps its whole limit, for a slow link or resolver.
+// begin starts a dial. If maxDials are then running, it cancels the second oldest to make room for the next. The oldest
+// dial is never canceled for that, since a slow link or DNS resolver may need the whole time limit.
 func (d *overlappingDials) begin(all context.Context) {
 	ctx, cancel := context.WithTimeout(all, d.limit)
 	a := &dialAttempt{cancel: cancel}
@@ -141,7 +151,9 @@ func (d *overlappingDials) begin(all context.Context) {
 		d.inFlight[1].abandon()
 	}
 
-	// A dialer includes TLS, and may be the program's. Through these hooks, net.Dialer reports the connection before that.
+	// run must learn that TCP has connected before the TLS handshake begins, so that only one dial pays for a
+	// handshake. d.dial does both steps in one call, and may be the program's own function. But net.Dialer calls these
+	// httptrace hooks around the TCP connect, and ConnectDone passes the news to run.
 	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		ConnectStart: func(_, _ string) { a.hasStarted.Store(true) },
 		ConnectDone: func(_, _ string, err error) {
@@ -163,8 +175,9 @@ func (d *overlappingDials) begin(all context.Context) {
 	}()
 }
 
-// dialTraced calls the hooks of [overlappingDials.begin] itself. A program's dialer may call none, and net.Dialer
-// calls them only after the lookup of the name, which can lose packets too.
+// dialTraced calls dial, and calls the ConnectStart and ConnectDone hooks of [overlappingDials.begin] around it. It
+// cannot leave that to dial: a program's dialer may never call the hooks, and net.Dialer calls ConnectStart only after
+// the DNS lookup, so no further dial would be added while that lookup hangs.
 func dialTraced(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	trace := httptrace.ContextClientTrace(ctx)
 	if trace == nil || trace.ConnectStart == nil || trace.ConnectDone == nil {
@@ -176,7 +189,8 @@ func dialTraced(ctx context.Context, dial func(context.Context) (net.Conn, error
 	return conn, err
 }
 
-// reportConnected returns once the dial is the chosen one, or has been canceled.
+// reportConnected tells run that the TCP connect of a has succeeded. It blocks until run has received that report, or
+// until ctx is canceled, as it is when run has chosen another dial.
 func (d *overlappingDials) reportConnected(ctx context.Context, a *dialAttempt) {
 	select {
 	case d.connected <- a:

@@ -9,12 +9,13 @@ import (
 	"time"
 )
 
-// A holder waits long for a busy server, but the connection that it waits for may have been lost in an empty restart,
-// behind a host or proxy that closes nothing. A probe tells the two apart: it queues like a handshake, but costs the
+// When a connection stays silent, a holder must tell two cases apart. The server may be busy, and then waiting is best.
+// Or the server has restarted without its data, behind a host or proxy that leaves old connections open, and then the
+// holder must reconnect at once. A probe shows which: it waits in the server's queue like a handshake, but costs the
 // server no key exchange.
 
 const (
-	// probeLimit is the time for a quick reply, which is enough for a round trip of 300 ms.
+	// probeLimit is the longest that a probe's reply may take to count as quick. It allows for a round trip of 300 ms.
 	probeLimit = 350 * time.Millisecond
 	// acceptTime is the least time that a server gets to accept a connection.
 	acceptTime = 150 * time.Millisecond
@@ -45,7 +46,9 @@ func hopelessHello(serverName string) []byte {
 	return append(handshakeRecord, sized(clientHello, hello)...)
 }
 
-// probeIfOverdue sends a holder's probe in place of the handshake that it would begin each second. It requires d.mu.
+// probeIfOverdue starts a probe if a connection has had no reply since silentSince, and that is at least a second ago.
+// Only a holder probes, at most once a second, and only if the server may have a queue of handshakes; otherwise the
+// holder simply begins another handshake. The caller holds d.mu.
 func (d *tlsDialer) probeIfOverdue(silentSince time.Time) {
 	isOverdue := time.Since(silentSince) >= urgentHold && time.Since(d.probedAt) >= urgentHold
 	if isOverdue && d.node.hasLeases() && d.state().mayHaveQueue() {
@@ -54,7 +57,8 @@ func (d *tlsDialer) probeIfOverdue(silentSince time.Time) {
 	}
 }
 
-// probe allows one more handshake if the server replies while older connections stay silent.
+// probe sends a probe. If the reply shows that the server has no queue, the connections that have been silent since
+// before the probe count as lost, and a waiting dial may begin a new setup.
 func (d *tlsDialer) probe(c connector) {
 	began := time.Now()
 	took, hasReply := d.sendProbe(c, 0)
@@ -76,8 +80,9 @@ func (d *tlsDialer) probe(c connector) {
 	d.wakeDials()
 }
 
-// awaitEndOfQueue gives older connections as long again as a late probe has taken, since Redis serves them only
-// when no more connections queue. Later probes leave the queue at the same time, and so wait for that too.
+// awaitEndOfQueue sleeps after a probe whose reply took more than a second, for the same time again. Older connections
+// may still get their replies in that time, since Redis serves them only once it has accepted all queued connections.
+// Probes that were sent later get their replies at about the same moment, and sleep until the same d.queueEnd.
 func (d *tlsDialer) awaitEndOfQueue(took time.Duration) {
 	d.mu.Lock()
 	if took > max(urgentHold, time.Until(d.queueEnd)) {
@@ -92,8 +97,10 @@ func (d *tlsDialer) awaitEndOfQueue(took time.Duration) {
 	}
 }
 
-// confirmIdle requires two quick replies of a busy server. Redis gives the first while it accepts connections, and
-// serves no others meanwhile. The second hello is sent on a connection that it has accepted, so that it waits behind those.
+// confirmIdle reports whether a server that was busy now replies quickly to two probes. first is how long the first
+// probe took. One quick reply proves little: while Redis accepts a flood of new connections, it replies to those and
+// serves no older ones. So the second probe delays its ClientHello until Redis has accepted the connection, and is then
+// served like an older connection.
 func (d *tlsDialer) confirmIdle(c connector, first time.Duration) bool {
 	if first > probeLimit {
 		return false

@@ -11,9 +11,11 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A holder needs two connections, and a TLS server with a queue of handshakes can hardly afford one. After a failure, the
-// dedicated connection gets the first, since it checks in soonest. If the server was late, that connection stands in for
-// the pool, whose handshake waits for a random time. A node behind sentinels has no stand-in, which would miss a switch.
+// A holder needs two connections, the watch and one in the pool, but a TLS server with a queue of handshakes can hardly
+// afford one per client. So after a failure the watch (a dedicated connection) connects first, since it does the
+// check-in soonest. If the server was slow to reply, that connection becomes a stand-in: it carries the pool's
+// requests, and the pool puts off its own handshake for a random time. A node behind sentinels uses no stand-in, since
+// that connection would stay on the old primary after a failover.
 
 const shortestStandIn, longestStandIn = 10 * time.Second, time.Minute
 
@@ -26,27 +28,32 @@ type standIn struct {
 	endPoolWait context.CancelFunc
 }
 
-// isUsable takes a stand-in that may be nil. After a demotion, its connection may lead to the former primary.
+// isUsable reports whether s, which may be nil, can carry requests. It cannot if its connection has broken, or if the
+// node has retired its connections since, because s may then lead to a former primary.
 func (s *standIn) isUsable() bool {
 	return s != nil && !s.conn.isBroken() && s.generation == s.conn.dialer.generation()
 }
 
-// standInHook is the hook next to the wire of a single TLS server.
+// standInHook diverts requests from the pool to the stand-in, if there is one. It is the last hook on the client of a
+// single TLS server, so all other hooks still see those requests.
 type standInHook struct {
-	connecting atomic.Int32 // dedicated connections, from their dial until [DedicatedConn.Settle]
+	connecting atomic.Int32 // how many dedicated connections are between their dial and [DedicatedConn.Settle]
 	current    atomic.Pointer[standIn]
 }
 
-// dedicatedKey marks the context of a dedicated connection's dial, and that of a request for a stand-in.
+// dedicatedKey is a context key. Its value is true in the dial of a dedicated connection, and the *DedicatedConn in a
+// request that is to go over that connection, see [DedicatedConn.Carry].
 type dedicatedKey struct{}
 
-// reserveDial has other dials wait for that of a dedicated connection, until done is called.
+// reserveDial announces that a dedicated connection is being opened. Until done is called, the node's other dials wait
+// if [Node.IsInDoubt] is true.
 func (n *Node) reserveDial() (done func()) {
 	n.standIn.connecting.Add(1)
 	return sync.OnceFunc(func() { n.standIn.connecting.Add(-1) })
 }
 
-// defersToDedicated reports whether a dial must leave the server to a dedicated connection.
+// defersToDedicated reports whether the dial with the context ctx must wait, because a dedicated connection is
+// connecting first after a failure, or is standing in for the pool.
 func (n *Node) defersToDedicated(ctx context.Context, d *tlsDialer) bool {
 	if ctx.Value(dedicatedKey{}) != nil || d != n.mainDialer() {
 		return false
@@ -58,8 +65,9 @@ func (n *Node) defersToDedicated(ctx context.Context, d *tlsDialer) bool {
 	return s.isUsable() && s.poolWaits.Err() == nil
 }
 
-// Settle lets other dials go on. If the server is busy and mayStandIn is set, the connection stands in for the pool
-// instead, see [DedicatedConn.Carry]. It must then have done what [Driver.OnConnect] would do.
+// Settle ends the wait of the node's other dials, which [Driver.OpenDedicatedConn] may have caused. But if the server
+// is busy and mayStandIn is set, the pool goes on waiting and t carries its requests, see [DedicatedConn.Carry]. Set
+// mayStandIn only after running on t what the functions of [Driver.OnConnect] run on a pooled connection: the check-in.
 func (t *DedicatedConn) Settle(mayStandIn bool) {
 	defer t.endReservation()
 	n := t.node
@@ -79,8 +87,9 @@ func (t *DedicatedConn) Settle(mayStandIn bool) {
 	}()
 }
 
-// awaitPool returns when the pool has a connection, or the stand-in has become unusable. After an outage,
-// go-redis fails all requests until a dial of its own has succeeded, which it tries once a second.
+// awaitPool returns when the pool may dial and a PING through it succeeds, or when the stand-in has become unusable.
+// The PING may need several tries: after an outage, go-redis fails all requests until its own test dial has succeeded,
+// which it attempts once a second.
 func (s *standIn) awaitPool() {
 	n := s.conn.node
 	defer s.endPoolWait()
@@ -95,7 +104,7 @@ func (s *standIn) awaitPool() {
 	}
 }
 
-// StandsIn reports whether requests should go over the connection, which may be nil.
+// StandsIn reports whether t is carrying the pool's requests at present. t may be nil.
 func (t *DedicatedConn) StandsIn() bool {
 	if t == nil {
 		return false
@@ -104,8 +113,9 @@ func (t *DedicatedConn) StandsIn() bool {
 	return s.isUsable() && s.conn == t
 }
 
-// Carry returns a context whose requests go over the connection while it stands in. Their replies must be numbers,
-// strings or lists of strings. Any other request ends the pool's wait.
+// Carry returns a context whose requests go over t instead of the pool, for as long as t stands in. Their replies must
+// be numbers, strings or lists of strings. A request without such a context needs the pool, and so lets the pool dial
+// at once.
 func (t *DedicatedConn) Carry(ctx context.Context) context.Context {
 	return context.WithValue(ctx, dedicatedKey{}, t)
 }
@@ -125,7 +135,7 @@ func (h *standInHook) carrier(ctx context.Context) *DedicatedConn {
 
 func (*standInHook) DialHook(next redis.DialHook) redis.DialHook { return next }
 
-// ProcessHook is no [relay], which would allocate for each command of a lock.
+// ProcessHook is written out instead of using [relay], which would allocate memory for each command of a lock.
 func (h *standInHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		if t := h.carrier(ctx); t != nil {
@@ -144,8 +154,8 @@ func (h *standInHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.
 	}
 }
 
-// process returns the first error, as a pipeline does. It returns when ctx ends, but the connection goes on
-// waiting for the replies, so that no later request can get them.
+// process sends r over t, and returns the first error among the replies, as a pipeline does. If ctx ends first, process
+// returns, but a goroutine still reads the replies, so that no later request mistakes them for its own.
 func (t *DedicatedConn) process(ctx context.Context, r request) (first error) {
 	select {
 	case t.calling <- struct{}{}:

@@ -9,17 +9,21 @@ import (
 )
 
 const (
-	// A proxy may accept a connection and stay silent, so a pending setup cannot hold the next back until it expires.
-	// It does so for urgentHold while a lease is valid. Otherwise each pending one does so for calmHold.
+	// urgentHold and calmHold say how long a setup without a reply keeps the next setup from beginning. A holder waits
+	// for urgentHold, unless the server may have a queue. Otherwise the wait is calmHold for each pending setup.
+	// Waiting until the setup times out would take too long, since a proxy may accept a connection and never reply.
 	urgentHold = time.Second
 	calmHold   = 3 * time.Second
-	// The pause after a timeout doubles between these two, and is up to half shorter by chance.
+	// After a timeout, the dialer pauses before the next setup. The pause doubles with each timeout, from the first of
+	// these values up to the second. A random part of up to half is taken off, to spread the clients.
 	firstTimeoutPause   = 250 * time.Millisecond
 	longestTimeoutPause = 4 * time.Second
-	// queueTime is how long a refusal or a late reply shows that the server may have a queue of handshakes.
+	// For queueTime after a refused dial or a late reply, the dialer assumes that the server may have a queue of
+	// handshakes. A refusal counts because all clients connect at once when the server has started.
 	queueTime = 10 * time.Second
-	// nearbyRoundTrip limits the refusals that count so. A probe costs two round trips more than a new handshake,
-	// which a distant holder cannot spare after an empty restart.
+	// A refused dial suggests a queue only if the refusal came within nearbyRoundTrip. A holder that is further away
+	// thus sends no probes after a refusal. A probe would delay its new handshake by two round trips, which is too long
+	// if the server has restarted without its data.
 	nearbyRoundTrip = 30 * time.Millisecond
 )
 
@@ -29,24 +33,27 @@ type dialerState int
 const (
 	// serverHealthy: setups run side by side, and end with the handshake.
 	serverHealthy dialerState = iota
-	// serverInDoubt lasts from a failure until a PING has its reply in time. Setups run one at a time.
+	// serverInDoubt lasts from a failure until the PING of a setup is answered within a second. Setups run one at a
+	// time.
 	serverInDoubt
-	// serverStarting is serverInDoubt for a holder whose dial was just refused. Silence may be the queue of a new server.
+	// serverStarting is like serverInDoubt, for a holder whose dial was refused within the last queueTime. A setup
+	// without a reply may be waiting behind all the other clients of a server that has just started.
 	serverStarting
-	// serverBusy follows a late reply. Silence may be a queue, and a Locker also keeps open connections whose reply is late.
+	// serverBusy lasts for queueTime after a step of a setup has taken more than a second. A setup without a reply may
+	// be waiting in the server's queue. Dedicated connections also stay open past the timeout of a reply.
 	serverBusy
 )
 
 func (s dialerState) mayHaveQueue() bool { return s == serverStarting || s == serverBusy }
 
-// history has the events from which the state follows.
+// history records the recent events from which [tlsDialer.state] derives the [dialerState].
 type history struct {
-	hasFailed   bool // since the last PING that had its reply in time
+	hasFailed   bool // something has failed or been late since the last PING that was answered in time
 	refusedAt   time.Time
 	busyUntil   time.Time
-	heldFrom    time.Time     // the last accept, or late reply
-	lostBefore  time.Time     // what has been silent since before this time is lost
-	pause       time.Duration // the limit of the last pause
+	heldFrom    time.Time     // when the last setup began or got a late reply; urgentHold and calmHold start here
+	lostBefore  time.Time     // a connection that has awaited a reply since before this time counts as lost
+	pause       time.Duration // the last pause after a timeout, before its random part was taken off
 	pausedUntil time.Time
 	probedAt    time.Time
 	queueEnd    time.Time // see awaitEndOfQueue
@@ -55,13 +62,14 @@ type history struct {
 
 type yieldingKey struct{}
 
-// Yielding marks the context of a connection that no lease depends on. On a busy server its TLS handshake waits for up
-// to 10 s, at random: Redis serves no command while connections queue, so that the renewals would time out.
+// Yielding marks the context of a dial that no lease depends on, such as that of a waiter's subscription. On a busy
+// server, such a dial puts off its TLS handshake for a random time of up to 10 s. Redis serves no command while new
+// connections are queued, so more handshakes at that moment would make the holders' renewals time out.
 func Yielding(ctx context.Context) context.Context {
 	return context.WithValue(ctx, yieldingKey{}, true)
 }
 
-// currentState takes a dialer that may be nil.
+// currentState locks d.mu and returns the state. A nil dialer, as for a node without TLS, reports serverHealthy.
 func (d *tlsDialer) currentState() dialerState {
 	if d == nil {
 		return serverHealthy
@@ -71,7 +79,8 @@ func (d *tlsDialer) currentState() dialerState {
 	return d.state()
 }
 
-// turn returns how long a dial must wait before it begins a setup, unless something changes.
+// turn returns how long a dial must wait before it begins a setup, and the [change] that may end the wait early.
+// hasBegunOne says that this dial already has a pending setup. turn also starts a probe if one is due.
 func (d *tlsDialer) turn(ctx context.Context, hasBegunOne bool) (time.Duration, *change) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -100,7 +109,7 @@ func (d *tlsDialer) keepsWaiting(asked time.Time) bool {
 	return true
 }
 
-// admit reports whether a setup may begin on an accepted connection.
+// admit adds s to the pending setups and returns true, unless a spare has turned up or the dial has to wait again.
 func (d *tlsDialer) admit(ctx context.Context, s *setup, c connector) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -114,7 +123,7 @@ func (d *tlsDialer) admit(ctx context.Context, s *setup, c connector) bool {
 	return true
 }
 
-// admitPing reports whether a setup goes on after its handshake.
+// admitPing reports whether s must send a PING after its handshake. That is so in every state but serverHealthy.
 func (d *tlsDialer) admitPing(s *setup) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -125,7 +134,8 @@ func (d *tlsDialer) admitPing(s *setup) bool {
 	return true
 }
 
-// finish ends a setup. A spare is stored under the mutex, so that no dial finds it in neither place.
+// finish removes s from the pending setups and records its outcome. If isSpare is set, it stores s as a spare while it
+// holds the same mutex. Otherwise a dial could find s neither pending nor spare, and begin a needless handshake.
 func (d *tlsDialer) finish(s *setup, err error, isSpare bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -136,7 +146,7 @@ func (d *tlsDialer) finish(s *setup, err error, isSpare bool) {
 
 	i := slices.Index(d.pending, s)
 	switch {
-	case i < 0: // a later setup has shown that the server is well
+	case i < 0: // s is no longer pending, as when a later setup has succeeded and removed it
 		return
 	case Classify(err) == TimedOut:
 		d.lengthenPause()
@@ -144,7 +154,8 @@ func (d *tlsDialer) finish(s *setup, err error, isSpare bool) {
 		d.fail(err)
 		d.changed.failure = err
 	case s.awaits == Hello:
-		// A server would have replied to older connections first, so those have met a silent proxy.
+		// The PING was answered. Stop waiting for the older setups too: the server would have answered them first, so
+		// they must be stuck at a proxy that does not reply.
 		d.pending = slices.Delete(d.pending, 0, i+1)
 		d.hasFailed = d.state() == serverBusy
 		return
@@ -165,7 +176,7 @@ func (d *tlsDialer) giveUp(cause error) error {
 	return &StageError{d.pending[len(d.pending)-1].awaits, cause}
 }
 
-// recordReply takes the time that one step of a setup has taken.
+// recordReply marks the server as busy if a step of a setup (the handshake or the PING) took more than a second.
 func (d *tlsDialer) recordReply(took time.Duration) {
 	if took <= urgentHold {
 		return
@@ -193,9 +204,9 @@ func (d *tlsDialer) recordFailedDial(err error, took time.Duration) {
 	d.wakeDials()
 }
 
-// recordFailure takes the error of a dial or a read.
+// recordFailure records that a dial or a read has failed with err.
 func (d *tlsDialer) recordFailure(err error) {
-	if errors.Is(err, context.Canceled) { // by this side
+	if errors.Is(err, context.Canceled) { // dlock or its caller gave up, which says nothing about the server
 		return
 	}
 	d.mu.Lock()
@@ -203,7 +214,8 @@ func (d *tlsDialer) recordFailure(err error) {
 	d.fail(err)
 }
 
-// recordWaste follows a timeout that has cost a connection before it was of use.
+// recordWaste is called when a timeout has closed a connection that may not have got past its login, so that its
+// handshake was wasted. It lengthens the pause between setups, and has a spare prepared after that pause.
 func (d *tlsDialer) recordWaste() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -211,7 +223,8 @@ func (d *tlsDialer) recordWaste() {
 	go d.prepareSpare(time.Until(d.pausedUntil))
 }
 
-// recordService follows a new connection that has been of use.
+// recordService is called when a new connection has got past its login and served a request. It resets the pause
+// between setups, unless the server is busy.
 func (d *tlsDialer) recordService() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -243,7 +256,8 @@ func (d *tlsDialer) followsRefusal() bool {
 func (d *tlsDialer) wait(ctx context.Context) time.Duration {
 	wait := time.Until(d.pausedUntil)
 	if d.node.hasLeases() && d.state() != serverBusy {
-		// A pause must not add to the hold, or the holder could miss an empty restart.
+		// A holder pauses only until urgentHold after the last setup began. If it waited longer, a server that has
+		// restarted without its data could give the holder's locks to other clients.
 		wait = min(wait, time.Until(d.heldFrom.Add(urgentHold)))
 	}
 	if d.awaitsAnother() {
@@ -255,7 +269,8 @@ func (d *tlsDialer) wait(ctx context.Context) time.Duration {
 	return wait
 }
 
-// awaitsAnother reports whether a pending setup holds others back: it is overdue, or follows a failure.
+// awaitsAnother reports whether a new setup must wait for the pending ones. It must after a failure, and when the
+// oldest pending setup has been running for a second or more.
 func (d *tlsDialer) awaitsAnother() bool {
 	if len(d.pending) == 0 {
 		return false
@@ -267,7 +282,8 @@ func (d *tlsDialer) heldBySetups() time.Duration {
 	return d.held(d.heldFrom, max(1, len(d.pending)))
 }
 
-// held is the time for which connections that have been silent since a time still hold a new one back.
+// held returns how much longer a new setup must wait for count connections that have had no reply since the given time.
+// A result of 0 or less means that it need not wait.
 func (d *tlsDialer) held(since time.Time, count int) time.Duration {
 	if since.Before(d.lostBefore) {
 		return 0
@@ -282,8 +298,8 @@ func (d *tlsDialer) held(since time.Time, count int) time.Duration {
 	return held
 }
 
-// fail takes any failure. One that is no timeout may be a restart, after which a holder must not wait for the
-// sake of the earlier server.
+// fail records a failure. An error other than a timeout may mean that the server has restarted. fail then forgets all
+// signs of a queue, since they were about the old server process and would only delay a holder.
 func (d *tlsDialer) fail(err error) {
 	d.hasFailed = true
 	switch {
@@ -303,7 +319,8 @@ func (d *tlsDialer) yieldIfBusy() {
 	}
 }
 
-// lengthenPause counts the timeouts that fall into one pause as one.
+// lengthenPause doubles the pause between setups after a timeout, and starts that pause. Further timeouts during the
+// pause do not lengthen it again.
 func (d *tlsDialer) lengthenPause() {
 	now := time.Now()
 	d.hasFailed = true
@@ -313,7 +330,8 @@ func (d *tlsDialer) lengthenPause() {
 	longest := longestTimeoutPause
 	switch {
 	case d.node.hasLeases():
-		longest = urgentHold // no connection is open meanwhile, whose end would show a restart
+		// A holder pauses only briefly: it has no open connection during the pause, so it would not notice a restart.
+		longest = urgentHold
 	case d.state() == serverBusy:
 		longest = queueTime // so that even a server with far too many clients recovers
 	}

@@ -35,10 +35,11 @@ func (t target) credentials() func(context.Context) (string, string, error) {
 }
 
 // sentinelLogin returns an OnConnect function that logs in to a sentinel, and then calls next. It is needed because the
-// failover client of go-redis takes only a fixed password for sentinels. Only a connection's name shows whether it
-// leads to a sentinel or to the primary.
+// failover client of go-redis takes only a fixed password for sentinels. go-redis calls the function for connections to
+// the primary too, and only the text of cn.String() tells the two kinds apart.
 //
-// As a method of Options, it would make each package that uses Options compile the wrappers of redis.Client.
+// It is not a method of Options, since the compiler would then generate the method wrappers of redis.Client in each
+// package that uses Options; see [Driver].
 func sentinelLogin(
 	username string, source PasswordSource, next func(context.Context, *redis.Conn) error,
 ) func(context.Context, *redis.Conn) error {

@@ -21,18 +21,19 @@ const (
 	peerPause = 10 * time.Second
 )
 
-// sentinelView is what one sentinel says about the primary. The zero value is for one that has failed.
+// sentinelView is what one sentinel says about the primary. The zero value stands for a sentinel that could not be
+// queried.
 type sentinelView struct {
 	inURL, failingOver bool
-	epoch              int64 // rises with each failover; known only with replied
+	epoch              int64 // the primary's config-epoch, which rises with each failover; valid if replied
 	replied            bool
 	peers              []string
 }
 
-// FailingOver reports whether the primary is being replaced. Only the sentinel that leads a failover says so. All
-// sentinels are therefore queried: those in the URL, and the others that they name.
-// A failover counts until a sentinel in the URL knows its result. A sentinel that fails or denies the command is
-// ignored.
+// FailingOver reports whether the primary is being replaced. Only the sentinel that leads a failover reports it, so all
+// sentinels are queried: those in the URL, and the others that they name.
+// The result stays true after the failover while only sentinels outside the URL know the new primary, since the node
+// would still be sent to the old one. A sentinel that fails or denies the command is ignored.
 func (n *Node) FailingOver(ctx context.Context) bool {
 	if n.topology != Sentinel || n.borrowed {
 		return false

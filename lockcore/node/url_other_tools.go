@@ -52,8 +52,8 @@ func Split(list string) []string {
 	return append(urls, splitAfterURL(list[from:])...)
 }
 
-// splitAfterURL splits a URL from the addresses without a scheme that follow it after spaces. It does not split if a
-// space may belong to the URL's password, query or list of hosts.
+// splitAfterURL splits a text such as "redis://a:6379 b:6379" at its spaces. It returns the text in one piece if a
+// space may belong to the URL's password, query, socket path or list of hosts.
 func splitAfterURL(text string) []string {
 	text = unquote(text)
 	words := strings.Fields(strings.ReplaceAll(text, " ;", ";"))
@@ -133,8 +133,8 @@ const tunings = `protocol timeout dial_timeout read_timeout write_timeout
 	max_redirects failing_timeout_seconds route_randomly route_by_latency route_by_latency_tolerance
 	use_disconnected_replicas`
 
-// unsupportedSwitches are parameters of go-redis that select a login or may be meant to prevent writes.
-// They are rejected with this advice, unless they are off.
+// unsupportedSwitches has the boolean URL parameters of go-redis that dlock cannot safely ignore, since they change the
+// login or may be meant to prevent writes. A URL that turns one on is rejected, with the advice in this map.
 var unsupportedSwitches = map[string]string{
 	"read_only":                    "use --read-only to prevent writes",
 	"replica_only":                 "use --read-only to prevent writes",
