@@ -25,7 +25,7 @@ type Writer struct {
 	Subject text.Safe
 	// OmitsHolder keeps the holder's name out of the steps, for a screen that has no room for it there.
 	OmitsHolder bool
-	// ShowsStatus says that the screen has the lock's status beside the sentence.
+	// ShowsStatus says that the screen already shows the lock's status, such as DEGRADED, beside the verdict.
 	ShowsStatus bool
 	// MayStartTrace says that the lock has no recent trace, and that the user can start one.
 	MayStartTrace bool
@@ -35,7 +35,8 @@ type Writer struct {
 	// StandsAlone says that each answer is read by itself, as in JSON. It must then include the warnings about nodes,
 	// which the text of dlock why prints once at its top.
 	StandsAlone bool
-	// Access is what a command needs to reach the same servers. It and Run may be zero.
+	// Access has the options, such as --db, that a suggested command needs to reach the same servers. Access and Run
+	// may both be zero.
 	Access cmdline.Access
 	Run    Run
 
@@ -77,7 +78,7 @@ func (w Writer) format() lockdesc.Format {
 // plainWriter returns a writer without a style or connection options, for text that has no keys or commands.
 func (s *Survey) plainWriter() Writer { return s.Writer(words.Voice{}, cmdline.Access{}) }
 
-// Answer is the verdict on one lock.
+// Answer is all that dlock says about one lock: the verdict, the evidence and the steps.
 type Answer struct {
 	// Sentence is the verdict. It may go on to say which clients are affected, and that a failover may be the cause.
 	Sentence text.Safe
@@ -127,7 +128,7 @@ type Fact struct {
 	Text  text.Safe
 }
 
-// Explain words the assessment of a lock.
+// Explain returns the answer about one lock: it turns the lock's assessment into a verdict, evidence and steps.
 func (w Writer) Explain(c Case) Answer {
 	s := explainedLock{Writer: w, Case: c, key: keyWithName(w.Voice, c.Lock), now: w.Snapshot.At}
 	answer := s.withOwnStall(s.withSkippedNodes(s.withStrayCopy(s.atLastReply())))
@@ -174,8 +175,8 @@ func (c explainedLock) answer() Answer {
 	})
 }
 
-// explainedLock is the lock that a writer explains. key is how the answer names it, and now is the time of the
-// snapshot.
+// explainedLock pairs a [Writer] with the one lock that it is explaining. The field key is the lock's name as the
+// answer prints it, and now is the time of the snapshot.
 type explainedLock struct {
 	Writer
 	Case

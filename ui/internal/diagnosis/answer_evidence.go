@@ -71,7 +71,8 @@ func (c explainedLock) evidence() []Fact {
 	return []Fact{{AboutUsed, c.use()}, held, usually, waiting, holder, expires}
 }
 
-// attempt says on which nodes a token without a quorum is stored. The fact has no text if no node stores it.
+// attempt is the fact that names the nodes which store a token without a quorum, as after an incomplete attempt to
+// acquire the lock. The fact has no text if no node stores the token.
 func (c explainedLock) attempt() Fact {
 	o, _ := c.Lock.Holder()
 	return Fact{AboutAttempt, onlyIf(len(o.Votes) > 0, c.client().Label(c.format())+" "+words.Where(c.Lock, o))}
@@ -118,9 +119,9 @@ func (c explainedLock) usually() text.Safe {
 	return "unknown: no similar hold was seen to end"
 }
 
-// typicalHold words the usual hold time of a group. A hold that only one poll has seen is recorded as lasting one poll
-// interval, although it may have been far shorter. A time close to that interval is therefore worded as in "about 1s or
-// less", where the parameter about supplies the "about ".
+// typicalHold formats how long the locks of a group are usually held. A hold that only one poll has seen is recorded as
+// lasting one poll interval, although it may have been far shorter. A time close to that interval is therefore printed
+// as in "about 1s or less". The parameter about is the prefix of that text, such as "about " or "~".
 func (w Writer) typicalHold(u inspect.Usual, about text.Safe) text.Safe {
 	typical := cmp.Or(u.P50, u.Longest)
 	if (typical - w.Snapshot.Interval).Abs() < w.Snapshot.Interval/4 {
@@ -129,7 +130,8 @@ func (w Writer) typicalHold(u inspect.Usual, about text.Safe) text.Safe {
 	return text.Brief(typical)
 }
 
-// use says how often the lock changed hands, or is "".
+// use is the text of the fact about how often the lock was acquired, such as "12 acquisitions in 5s". It is "" if the
+// trace has seen neither repeated acquisitions nor a hold that was released or expired.
 func (c explainedLock) use() text.Safe {
 	l := c.Lock
 	ended := 0
@@ -263,9 +265,9 @@ func (c explainedLock) holder() text.Safe {
 	return words.Join("; ", name, c.laterWaiters())
 }
 
-// laterWaiters says that all waiters connected after the lock was acquired, or is "". That suggests that the
-// application has restarted, and left the lock behind. It is also "" if a waiter connected during the run, since some
-// clients open a new connection for each attempt.
+// laterWaiters is a clause which says that all waiters connected after the lock was acquired. Such late connections
+// suggest that the application has restarted, and left the lock behind. The result is "" unless all waiters connected
+// later. It is also "" if a waiter connected during the run, since some clients open a new connection for each attempt.
 func (c explainedLock) laterWaiters() text.Safe {
 	const clockError = 3 * time.Second
 	began := c.began()

@@ -33,7 +33,7 @@ func (w Writer) Figures(c Case) Figures {
 	if c.Lock.State == inspect.Expired {
 		return f
 	}
-	if !w.IsOnlyRewritten(c) { // only the age of the last value would be known
+	if !w.IsOnlyRewritten(c) { // for a lock whose value keeps changing, dlock knows only the age of the latest value
 		f.Age = lockdesc.AgeOf(c.Lock, w.Snapshot.At).Age
 	}
 	if c.looksLikeData() {

@@ -90,8 +90,8 @@ func (c explainedLock) fault() text.Safe {
 	return c.key + " is " + words.StatusWord(c.Status) + ": " + words.StatusMeaning(c.Status.Name) + "."
 }
 
-// isConvoyOver reports whether the convoy's alarm is still on, although the latest samples no longer show the
-// convoy.
+// isConvoyOver reports whether the lock still has the alarm for a convoy (clients wait far longer than they hold the
+// lock), although the latest samples no longer show such waits.
 func (c explainedLock) isConvoyOver() bool {
 	f := c.findingWithID(evidence.FindingConvoy)
 	return f != nil && f.At != 0

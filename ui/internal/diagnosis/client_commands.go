@@ -65,7 +65,8 @@ func (r Run) renewingHosts() int {
 	return len(hostsOf(renewals))
 }
 
-// hasOnlyEmptyCalls reports whether clients call scripts with the named key, and do nothing else with it.
+// hasOnlyEmptyCalls reports whether each traced command on the named key is a script call that ran no command. That is
+// how MONITOR shows the call of a script that the server does not have.
 func (r Run) hasOnlyEmptyCalls() bool {
 	isOther := func(c trace.CommandCount) bool { return !c.IsEmptyCall() }
 	return len(r.Commands) > 0 && !slices.ContainsFunc(r.Commands, isOther)
@@ -74,7 +75,9 @@ func (r Run) hasOnlyEmptyCalls() bool {
 // RecordMissing adds facts that polling does not collect about a missing named key: which other databases have the key,
 // and whether waiters are queued for it. read is the result of [inspect.Inspector.Get] for the key.
 func (s *Survey) RecordMissing(read inspect.Snapshot) {
-	if slices.ContainsFunc(read.Target.Databases, s.hasNamedKey) { // replacing the list loses its counts of locks
+	// Take read's list of databases only if it shows where the key is, since that list lacks the number of locks in
+	// each database.
+	if slices.ContainsFunc(read.Target.Databases, s.hasNamedKey) {
 		s.Target.Databases = read.Target.Databases
 		s.dropPairedDatabase()
 	}

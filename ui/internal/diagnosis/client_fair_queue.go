@@ -70,8 +70,9 @@ func (s *Survey) AddStalledQueues(first, second inspect.Snapshot) {
 	sortCases(s.Suspects)
 }
 
-// awaitSameWaiter reports whether two reads show a lock reserved for the same waiter. It also compares the deadlines,
-// since a thread that has had its turn queues again under the same name.
+// awaitSameWaiter reports whether two reads both show a free lock with the same waiter first in its queue. It also
+// compares the times at which the waiter's queue entry expires, since a thread that has had its turn queues again under
+// the same name, but with a later expiry.
 func awaitSameWaiter(before, after *inspect.Lock) bool {
 	if reservationOf(before) == nil || reservationOf(after) == nil {
 		return false
@@ -82,7 +83,8 @@ func awaitSameWaiter(before, after *inspect.Lock) bool {
 
 func (c Case) hasReservation() bool { return reservationOf(c.Lock) != nil }
 
-// withQueue returns the read of the lock that shows it to be reserved for a waiter, or nil.
+// withQueue returns a version of the lock that shows it to be free and reserved for a queued waiter: either the case's
+// own Lock, or the separately read [Run.Reserved]. It is nil if neither shows a reservation.
 func (c explainedLock) withQueue() *inspect.Lock {
 	switch {
 	case c.hasReservation():

@@ -20,7 +20,7 @@ func (c Case) mayBeOnlyObserved() bool {
 // seemsOnlyRead reports whether something keeps resetting the key's idle time, although a long enough trace has shown
 // no attempt to acquire the lock. The cause is then probably another dlock process, or a waiter that only sends GET.
 func (w Writer) seemsOnlyRead(c Case) bool {
-	const enough = 3 * time.Second // the accesses come at least once a second
+	const enough = 3 * time.Second // a trace this long must see the key's accesses, which come at least once a second
 	traced := c.Lock.TraceResult
 	wasTried := traced != nil && traced.FailedAttempts > 0
 	if !c.mayBeOnlyObserved() || wasTried || w.hasPollingHosts(c) {

@@ -22,7 +22,8 @@ func (w Writer) countsCommandsOn(c Case) bool {
 	return w.Run.Literal == nil && slices.Contains(w.Run.Keys, c.Lock.ID.Key)
 }
 
-// commandsOn returns the traced commands on a lock that is held.
+// commandsOn returns the commands that the trace has counted on the lock's key. It is nil unless the user has typed
+// that key, the lock is held, and the key does not look like data.
 func (w Writer) commandsOn(c Case) []trace.CommandCount {
 	if !w.countsCommandsOn(c) || c.Lock.State != inspect.Held || c.looksLikeData() {
 		return nil
@@ -46,8 +47,9 @@ func mayChangeHolder(c trace.CommandCount) bool {
 	return !isRead(c) && !isRewrite(c) && !c.Renews() && !c.OnlyInspects() && c.Name != "WATCH" && !c.IsEmptyCall()
 }
 
-// pollingHosts lists the hosts that keep reading or rewriting the key, as with GET or INCR. Each renewal, acquisition
-// or release by a host cancels one of its reads, since a holder often reads the key before such a command.
+// pollingHosts lists the hosts that keep reading or rewriting the key, as with GET or INCR. A holder often reads the
+// key just before it renews, acquires or releases the lock, so one read is subtracted from a host's count for each such
+// command that it sent.
 func (w Writer) pollingHosts(c Case) []string {
 	commands := w.commandsOn(c)
 	if len(commands) == 0 {

@@ -11,8 +11,8 @@ import (
 // The traced address of a holder may be that of a proxy. A user who looks for the job on that host does not find it,
 // and may take it for dead. This file warns of that.
 
-// mayBeBehindProxy reports whether the holder and all waiters come from one address. That is no sign of a proxy
-// if the servers and the holder all run on this machine.
+// mayBeBehindProxy reports whether the holder and all waiters connect from the same host, which may then be a proxy. It
+// is false if the servers and the holder all run on dlock's own machine, where a shared address is to be expected.
 func (c explainedLock) mayBeBehindProxy() bool {
 	holder := c.client().Traced.Addr
 	isRemote := func(n inspect.NodeStatus) bool { return !isLocal(n.Addr) }

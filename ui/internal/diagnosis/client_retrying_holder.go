@@ -38,7 +38,8 @@ func (c explainedLock) holderRetriesSentence() text.Safe {
 	return verdict + onlyIf(others > 0, " It blocks "+words.Plural(others, "other client", "other clients")+".")
 }
 
-// withoutRetryingHolder removes the host of a retrying holder from the waiting hosts, unless it has other waiters too.
+// withoutRetryingHolder returns the waiting hosts without the host of a holder that keeps trying to acquire its own
+// lock. That host is kept if other clients on it wait too.
 func (c explainedLock) withoutRetryingHolder(hosts []string) (others []string, removed bool) {
 	holder, found := c.retryingHolder()
 	isNeighbour := func(w who.Waiter) bool { return w.Host() == holder.Host() && (!w.IsHolder || w.Count > 1) }

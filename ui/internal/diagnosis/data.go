@@ -20,14 +20,14 @@ func (c Case) mayBeData() bool {
 	return policy.NeedsCheck(c.Lock)
 }
 
-// dataWarning comes before each release of a key that may be data, and is otherwise "".
+// dataWarning is the sentence that precedes a release command if the key may be data. It is "" for any other key.
 func (c Case) dataWarning() text.Safe {
 	return onlyIf(c.mayBeData(), "First make sure in the code that this is a lock: data such as a daily key must not be deleted.")
 }
 
-// mustShowContent reports whether the key may be data, so that an answer must print its content before offering a
-// release. It is false if the key stores only a token and clients release similar keys; [Case.dataWarning] is then
-// enough.
+// mustShowContent reports whether an answer must print the key's content before it offers a release, because the key
+// may be data. It is false if the key stores only a token and clients release similar keys; the warning to check the
+// code first ([Case.dataWarning]) is then enough.
 func (c Case) mustShowContent() bool {
 	isReleasedByClients := c.Usual.Released > 0 || !c.Lock.MayBeData()
 	return c.mayBePlainData() && (!isReleasedByClients || !c.storesMereToken())

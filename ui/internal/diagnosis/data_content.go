@@ -16,7 +16,8 @@ import (
 // This file has the answer about a Redis key that may be data, or whose format is unknown:
 // what it stores, and how to remove that.
 
-// At most entriesShown entries are listed, and at most entriesOffered get a command.
+// An answer lists at most entriesShown entries of a key, such as the fields of a hash. It offers a release command for
+// at most entriesOffered of them.
 const entriesShown, entriesOffered = 5, 3
 
 // wholeValue is the name in "--entry value", which selects the whole content of a key that has no entries, such as a
@@ -136,7 +137,8 @@ func (s *Survey) problemLackingContent() *Case {
 	return &c.Case
 }
 
-// onlyOn names the nodes that have an entry if another is known to lack it, and is otherwise "".
+// onlyOn returns a suffix such as " (on a, b)", which names the nodes that store an entry. It is "" unless some other
+// node is known to lack the entry.
 func onlyOn(l *inspect.Lock, item dialect.Item) text.Safe {
 	var nodes []text.Safe
 	isLacking := false
@@ -175,7 +177,7 @@ type entryRank uint8
 const (
 	rankRequestedLock entryRank = iota
 	rankLockWord
-	rankRequested // named by the user, or used by traced clients, which may be reading data
+	rankRequested // the user has named it, or traced clients use it; they may merely be reading data
 	rankOther
 )
 
@@ -219,8 +221,9 @@ func (s *Stored) collect(l *inspect.Lock, requested []string) (all []rankedEntry
 	return all
 }
 
-// hasUnknownFormat reports whether the answer needs the key's raw content. It is false for a known library's lock,
-// unless the user has picked an entry that dlock may have overlooked.
+// hasUnknownFormat reports whether the answer needs the key's raw content. It is normally false for a lock in a known
+// library's format. isPicked says that the user has named an entry with --entry; such an entry may be one that dlock
+// overlooked when it decoded the key.
 func (c Case) hasUnknownFormat(isPicked bool) bool {
 	l := c.Lock
 	exists := slices.ContainsFunc(l.Copies, func(one inspect.Copy) bool { return one.Type != "" })
@@ -231,7 +234,8 @@ func (c Case) hasUnknownFormat(isPicked bool) bool {
 		return true
 	case l.State == inspect.Expired && c.leftover() != "":
 		return false
-	case c.contentHelps() && !c.Holder.Alive() && !c.changesHands(): // its answer ends in a release
+	// The answer will offer a release, so the user must see the content first.
+	case c.contentHelps() && !c.Holder.Alive() && !c.changesHands():
 		return true
 	}
 	return !l.IsCertain() || l.Library == dialect.Unknown && !c.hasRelease()
@@ -240,7 +244,7 @@ func (c Case) hasUnknownFormat(isPicked bool) bool {
 func (c Case) hasRelease() bool {
 	owner, _ := c.Lock.Holder()
 	_, err := inspect.PlanRelease(*c.Lock, owner.Token)
-	return err == nil && !c.Lock.IsUnknownHash() // each of its fields may be another lock
+	return err == nil && !c.Lock.IsUnknownHash() // each field of a hash in an unknown format may be a separate lock
 }
 
 // looksLikeData reports whether a key is probably data: it is not certainly a lock, and either its name suggests data,
@@ -321,7 +325,8 @@ func (s *Stored) summary() text.Safe {
 	return summary
 }
 
-// removeStored returns the steps that remove the key or its entries. check says what the user must make sure of first.
+// removeStored returns the steps that remove the key or its entries. The parameter check is a sentence that tells the
+// user what to verify before removing anything.
 func (c explainedLock) removeStored(check text.Safe) []Step {
 	stored := c.Run.Stored
 	pick := Step{
@@ -385,7 +390,8 @@ func (c explainedLock) releaseWholeKey(check text.Safe) Step {
 	}
 }
 
-// withStoredDoubts adds to the advice in check any reason against removing something from the key.
+// withStoredDoubts returns the advice in check, with a warning added if the key is named like data, or if clients keep
+// resetting its TTL as a running holder would.
 func (c explainedLock) withStoredDoubts(check text.Safe) text.Safe {
 	if dialect.NamedLikeData(c.Run.Stored.key) {
 		check = "It is named like data, which must not be deleted. " + check

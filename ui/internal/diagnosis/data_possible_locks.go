@@ -16,16 +16,17 @@ import (
 // a guess is not a suspect, and the answer suggests no command for it. The answer still names it, since a dead holder's
 // lock can look the same.
 
-// guesses has the guesses of a survey of all locks.
+// guesses is the part of a [Survey] that has its guesses. It stays empty if the user has named a key.
 type guesses struct {
 	guessed []*Case
-	// MoreGuesses says that some keys with a lock word were not checked.
+	// MoreGuesses says that the list of guesses may be incomplete, since dlock has not read every key with a lock word.
 	MoreGuesses bool
-	// UnreadGuesses has the keys with a lock word whose read has failed.
+	// UnreadGuesses has the keys that have a lock word in their name, and that dlock was unable to read.
 	UnreadGuesses []string
 }
 
-// isGuess reports whether a key is a guess. The caller has ruled out that it is a problem, or that clients want it.
+// isGuess reports whether a key is a guess. The caller has already checked that the key's [Class] is neither Problem
+// nor Suspect.
 func (s *Survey) isGuess(c Case) bool {
 	switch {
 	case s.Asked != nil, s.beganMeanwhile(c):
@@ -76,8 +77,8 @@ func (s *Survey) Guesses() []*Case {
 	return s.guessed
 }
 
-// guessRank is lowest for the likeliest lock: first a key with a lock word, then one with only a random value, and last
-// one that is named like data.
+// guessRank orders the guesses; a lower rank means a likelier lock. Keys with a lock word in their name come first,
+// then keys whose only sign of a lock is a random value, and last keys that are named like data.
 func (c Case) guessRank() int {
 	switch {
 	case c.Lock.Has(inspect.Data):

@@ -25,7 +25,9 @@ func (w Writer) isOnlyRead(c Case) bool {
 	if slices.ContainsFunc(w.commandsOn(c), isRead) {
 		return true
 	}
-	if w.countsCommandsOn(c) && len(w.Run.Commands) == 0 { // no client used it; a low idle time may be due to an exporter
+	// The trace has seen no command on the key. If its idle time is low all the same, the reads of a dlock exporter may
+	// have reset it.
+	if w.countsCommandsOn(c) && len(w.Run.Commands) == 0 {
 		return false
 	}
 	if w.isLittleTraced() { // the accesses may be attempts that the trace has missed

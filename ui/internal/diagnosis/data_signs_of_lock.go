@@ -56,7 +56,8 @@ func (c Case) isLikeUsedLocks() bool {
 	return c.OutlastsSimilar || c.LacksTTL || c.Lock.IsCertain() && c.Usual.Released > 0
 }
 
-// suggestsLock reports whether an entry has a lock word, or is a random token under a name that is no secret's.
+// suggestsLock reports whether an entry has a lock word in its name or value, or is a string key's random token. A
+// random value does not count if the key is named like a secret, since a credential is random too.
 func (e rankedEntry) suggestsLock() bool {
 	isFieldName := e.raw.Type == "hash" // in other collections, Name is the member itself, and may be any text
 	hasLockName := dialect.SaysLock(e.Name) && (isFieldName || isLabel(e.Name))
@@ -81,7 +82,8 @@ func isLabel(s string) bool {
 	return !dialect.IsRecord(s) && len(strings.Fields(s)) <= mostWords
 }
 
-// asData replaces the verdict and the steps of a key without a sign of a lock.
+// asData rewrites the answer about a key that shows no sign of being a lock. The new verdict says that the key looks
+// like data, and the new step has no release command.
 func (c explainedLock) asData(a Answer) Answer {
 	if c.differsFromAttempts() {
 		return c.asMistakenRecord(a)
@@ -105,7 +107,8 @@ func (c explainedLock) asPossibleData(a Answer) Answer {
 	return a
 }
 
-// asMistakenRecord is [explainedLock.asData] for a record whose key the clients use as their lock's key by mistake.
+// asMistakenRecord is the answer about a key that stores application data, but that clients try to acquire as a lock.
+// They probably use the data's key as the lock's key by mistake, so the step advises giving the lock its own key.
 func (c explainedLock) asMistakenRecord(a Answer) Answer {
 	const fix = "Check whether those clients lock the key of their data. If so, give the lock a key of its own."
 	a.Sentence = c.key + " looks like data: it stores a record, which differs from the plain value of the attempts that it has refused."

@@ -17,6 +17,10 @@
 //   - A certain lock is a key that is surely a lock. A possible lock may be data instead, and a record is such data.
 //     A lock word is a word such as "lock" or "mutex" in a key's name.
 //   - A guess is a long-lived possible lock that an answer only mentions, without making it a suspect.
+//   - An entry is one part of a key's content: a field of a hash, a member of another collection, or a string's value.
+//   - A set, in the code for tables, is a slice of similar problems or suspects of one group, which can share a row.
+//   - A lock changes hands when it gets a new holder; that is a handover. An overlap is two holders at once.
+//   - A key's idle time is how long Redis says that no client has accessed it. It hints at a hold's age.
 //   - A companion is an auxiliary key of a lock, such as its queue.
 //   - A leak is many locks of one group that were acquired and not released.
 //   - A statement is a hold limit or a leader that the user has declared, as with --max-hold.

@@ -68,9 +68,9 @@ func (s *Survey) Gaps(w Writer) []Gap {
 	return slices.Concat(decisive, s.doubtfulQuorum(), others)
 }
 
-// canFindMoreLocks reports whether some gap may hide the stuck lock, and has a command that would look there.
-// Unreadable nodes of a Redlock do not count while dlock reads a quorum, since each held lock is then stored on at
-// least one readable node.
+// canFindMoreLocks reports whether some gap may hide the stuck lock, and has a command that would look for the lock in
+// what was not seen. Unreadable nodes of a Redlock are no such gap while dlock reads a quorum, since each held lock is
+// then stored on at least one readable node.
 func (s *Survey) canFindMoreLocks(w Writer) bool {
 	relevant := *s
 	readsQuorum := s.Target.Quorum > 1 && s.Target.Up() >= s.Target.Needed()
@@ -211,8 +211,8 @@ func (s *Survey) deniedKeys() Gap {
 // dlock reads directly and without a scan.
 func (s *Survey) unscannedKeys(w Writer) Gap {
 	scan := s.Scan
-	scan.Denied = 0 // deniedKeys reports those
-	scan.Misses = 0 // a lock that ends before a scan reaches it is not stuck
+	scan.Denied = 0 // deniedKeys has a separate gap for the keys that the ACL denies
+	scan.Misses = 0 // ignore holds that begin and end between two scans, since they are not stuck
 	switch {
 	case s.Asked != nil:
 		return Gap{}
@@ -247,9 +247,9 @@ func (s *Survey) unlistedLocks() Gap {
 	return gap
 }
 
-// pollers is the gap about the PostgreSQL sessions that this user cannot see. It sets no Cause, so the answer counts as
-// complete. Blocked clients are still visible, and seeing a client that polls would make its lock only a suspect, never
-// a problem.
+// pollers is the gap about the PostgreSQL sessions that dlock's database user may not see, such as those of clients
+// that retry a lock in a loop. It sets no Cause, so the answer counts as complete: blocked clients are still visible,
+// and a retrying client would make its lock only a suspect, never a problem.
 func (s *Survey) pollers() Gap {
 	hidden := hiddenSessions(&s.Snapshot)
 	if hidden == nil {

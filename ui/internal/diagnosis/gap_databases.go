@@ -34,7 +34,9 @@ func (s *Survey) otherDatabases(w Writer) (gap Gap) {
 	case s.Literal == nil && s.mayNameRecord(): // no Cause: asking about a data key must not exit with 8
 		gap.What = "locks with that name in " + listDatabases(others)
 	}
-	if s.NamesDatabase { // the other databases may belong to other applications
+	// The user has chosen this database, and the others may belong to other applications. Not having checked them
+	// therefore leaves the answer complete.
+	if s.NamesDatabase {
 		gap.Cause = ""
 	}
 	return gap
@@ -63,7 +65,9 @@ func (s *Survey) locksInDatabases(w Writer, others []inspect.Database) Gap {
 
 func (s *Survey) keyInDatabase(w Writer, db int) Gap {
 	what := "database " + words.Number(db) + ", where the key exists"
-	hasOtherCommand := s.mayNameRecord() && len(s.locksWithName()) > 0 // the answer then omits this gap's command
+	// In this case the answer suggests a command for a lock with a similar name, and omits this gap's command. The
+	// gap's text must then name the --db option itself.
+	hasOtherCommand := s.mayNameRecord() && len(s.locksWithName()) > 0
 	if hasOtherCommand && !s.DatabaseInURL {
 		what += " (--db " + words.Number(db) + ")"
 	}
@@ -80,7 +84,9 @@ func (s *Survey) keyInDatabase(w Writer, db int) Gap {
 func (s *Survey) nameInDatabases(w Writer, others []inspect.Database) Gap {
 	gap := Gap{What: "longer keys with that name in " + listDatabases(others)}
 	likeliest := slices.MinFunc(others, s.compareDatabases).Number
-	if s.NamesDatabase && !s.DatabaseInURL { // no command: the user may have just checked that database
+	// If the user has chosen the database, only mention the other one, without a command to run there: the user may
+	// have checked it just before.
+	if s.NamesDatabase && !s.DatabaseInURL {
 		gap.What += " (--db " + words.Number(likeliest) + ")"
 	} else {
 		gap.Step = w.inDatabase(likeliest)
@@ -125,7 +131,7 @@ func (s *Survey) hasOnlyRetries(db inspect.Database) bool {
 func (s *Survey) retriedDatabases(w Writer) Gap {
 	numbers := slices.Compact(slices.Sorted(slices.Values(s.RetriedIn)))
 	for _, db := range s.Target.Databases {
-		if db.Locks > 0 { // otherDatabases names it
+		if db.Locks > 0 { // the gap of otherDatabases already names this database
 			numbers = slices.DeleteFunc(numbers, func(n int) bool { return n == db.Number })
 		}
 	}

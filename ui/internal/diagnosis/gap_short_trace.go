@@ -47,13 +47,14 @@ func (s *Survey) seeMoreClients() Step {
 		return Step{}
 	}
 	var budget text.Safe
-	if s.BetterBudgetMB > 0 && s.NoTrace == "" { // a server that refuses samples must not get more
+	if s.BetterBudgetMB > 0 && s.NoTrace == "" { // do not advise more sampling if the last sample failed
 		budget = "--sample-budget " + words.Number(s.BetterBudgetMB) + "MB traces more, but slows the server's clients."
 	}
 	return Step{Advice: words.Join(" ", onlyIf(s.isSearch(), givePrefix), budget)}
 }
 
-// The rest of this file is about a server that lacks what a safe trace needs, such as RESET.
+// The rest of this file is about a server that dlock does not trace by default, because it lacks something that safe
+// tracing needs, such as the RESET command.
 
 const forcedTraceRisk = "dlock who --force traces this server without the safety checks: " +
 	"MONITOR can slow it, and can fill its memory if dlock is suspended."

@@ -21,7 +21,8 @@ func (w Writer) IsOnlyRewritten(c Case) bool {
 	return c.Lock.IsCertain() && w.isRewritten(c) || w.isUntracedCount(c)
 }
 
-// isRewritten reports whether a trace shows that the value changes without a release. The key may be data too.
+// isRewritten reports whether a trace shows that the key's value changes without a release. Unlike
+// [Writer.IsOnlyRewritten], it does not require the key to be a certain lock.
 func (w Writer) isRewritten(c Case) bool {
 	mayMissDeletion := w.isLittleTraced() || c.hasEvent(inspect.Released)
 	hasOtherVerdict := c.Class() == Problem || c.mayOverlap() || c.Lock.Muted
@@ -162,7 +163,7 @@ func (c explainedLock) withStepIfRewritten(a Answer) Answer {
 		rewritten := c.rewritten()
 		a.Sentence = rewritten.Sentence
 		a.Steps = rewritten.Steps
-	case isUnexplained && c.lacksCommands(): // a busy lock looks the same
+	case isUnexplained && c.lacksCommands(): // without enough tracing, this may also be a busy, healthy lock
 		a.Steps = []Step{{Kind: StepCheck, Advice: "Its value keeps changing. " + checkRefusedClients}}
 	}
 	return a
@@ -198,7 +199,8 @@ const (
 const checkRefusedClients = "If work is stuck, check in the code whether refused clients change it. " +
 	"If so, stop them, and repeat this."
 
-// isUntracedCount reports whether a lock seems to change hands only because its count changes.
+// isUntracedCount reports whether a lock seems to change hands only because its value, a number, keeps rising, and
+// there is too little trace to tell whether clients release it.
 func (w Writer) isUntracedCount(c Case) bool {
 	l := c.Lock
 	if !l.OnRedis() || !l.IsCertain() || !w.lacksCommands() {
@@ -210,7 +212,8 @@ func (w Writer) isUntracedCount(c Case) bool {
 	return seemsBusy && !hasOtherVerdict && !mayHaveEndedHold && c.onlyCountsUp()
 }
 
-// OnlyCountsUp reports whether a lock's count has risen, and nothing else shows that it has changed hands.
+// OnlyCountsUp reports whether a lock's value is a number that has only risen, as with INCR, and nothing else shows
+// that the lock has had a new holder.
 func OnlyCountsUp(l *inspect.Lock) bool {
 	return Case{Lock: l, Assessment: inspect.Assessment{CountsUp: l.CountsUp()}}.onlyCountsUp()
 }
@@ -230,8 +233,8 @@ func CountSentence(subject text.Safe) text.Safe {
 // lacksCommands reports whether the trace is missing, or too short to show that no client deletes a key.
 func (w Writer) lacksCommands() bool { return w.Run.Traced == 0 || w.isLittleTraced() }
 
-// untracedCount is the answer about a rising count without a trace. It omits the age and the usual hold time, since
-// polling has taken each change for a new hold.
+// untracedCount is the answer about a lock whose value is a rising number, if there is too little trace to explain the
+// rise. It omits the age and the usual hold time, since polling has mistaken each change for a new hold.
 func (c explainedLock) untracedCount() Answer {
 	facts := []Fact{{AboutWaiting, c.waiting()}, {AboutExpires, c.expires()}}
 	return Answer{

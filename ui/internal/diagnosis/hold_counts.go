@@ -46,7 +46,8 @@ func (c Case) overwrittenHolds() (count int) {
 	return count
 }
 
-// onlySeemsHandedOver reports whether a lock seems healthy, although some of its holds were overwritten.
+// onlySeemsHandedOver reports whether a lock is assessed as healthy, although the trace has seen a client overwrite
+// another holder's token before that holder released it.
 func (c Case) onlySeemsHandedOver() bool {
 	return c.Conclusion == inspect.SeemsHealthy && c.overwrittenHolds() > 0 && !c.Lock.Muted
 }
@@ -119,7 +120,8 @@ func (c explainedLock) handovers(traced tracedCounts) text.Safe {
 }
 
 // polledAcquisitions counts the acquisitions that polling has seen. A change of the value counts as an acquisition only
-// if [explainedLock.provesNewHolder], and if there is too little trace to count acquisitions exactly.
+// if the new value must be another holder's ([explainedLock.provesNewHolder]), and if there is too little trace to
+// count acquisitions exactly.
 func (c explainedLock) polledAcquisitions() (count int) {
 	for _, e := range c.Lock.History {
 		isNewHolder := e.Kind == inspect.HandedOver && !e.Hot() && c.lacksCommands() && c.provesNewHolder(e)

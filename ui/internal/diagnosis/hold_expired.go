@@ -13,7 +13,8 @@ import (
 // A lock is assessed as healthy if clients release the locks of its group. This file has the answer for the case that a
 // hold of this particular lock has nevertheless expired without a release.
 
-// lastHoldExpired reports whether the latest hold that was seen to end has run to the end of its TTL.
+// Polling may notice the end of a hold up to pollDelay after the trace does. Within that time both are taken to report
+// the same hold, and the trace decides whether it expired.
 func (c Case) lastHoldExpired() bool {
 	const pollDelay = 2 * time.Second // a poll may report the traced end this much later; trust the trace then
 	traced := c.lastTracedEnd()
@@ -54,8 +55,9 @@ func (c Case) lastPolledEnd() inspect.Event {
 	return inspect.Event{}
 }
 
-// followsExpiry reports whether the verdict is about the lock's last hold, which has expired. That applies if the lock
-// seems healthy only because other holds were released, or if nothing else is known of it.
+// followsExpiry reports whether the verdict should say that the lock's last hold has expired without a release. That
+// applies if the lock is assessed as healthy, which may be due only to the release of other holds. It also applies if
+// the assessment is undecided, and the lock has a new holder, or is free after refusing clients during the run.
 func (c explainedLock) followsExpiry() bool {
 	l := c.Lock
 	if l.Habits.Lingers || !c.lastHoldExpired() {

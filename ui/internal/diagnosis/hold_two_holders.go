@@ -16,7 +16,8 @@ func (c Case) showsOverlap() bool {
 	return c.ReleasedLate || c.Status.Name == inspect.StatusTwoHolders || c.harmfulBug() != nil
 }
 
-// Overlaps returns the keys of the locks that show an overlap. A later run gets them as [Run.EarlierOverlap].
+// Overlaps returns the keys of the locks that had, or could have had, two holders at once during this run. dlock why
+// saves these keys, so that a later run about one of them can still warn of the overlap; see [Run.EarlierOverlap].
 func (s *Survey) Overlaps() (keys []string) {
 	for _, c := range slices.Concat(s.Problems, s.Suspects) {
 		if c.showsOverlap() {
@@ -36,7 +37,9 @@ func (s *Survey) recallOverlap() {
 	c.earlierOverlap = s.EarlierOverlap
 	c.Conclusion = inspect.SeemsSuspect
 	c.Suspicion = Unusual
-	c.missing = c.missing && s.renewingHosts() > 0 // hosts that renew a missing key have their own answer
+	// The verdict on a missing key would replace the warning about the overlap, so treat the key as present. The
+	// exception is a missing key that hosts keep renewing, for which the answer should report those renewals.
+	c.missing = c.missing && s.renewingHosts() > 0
 }
 
 // mayOverlap reports whether the lock is a suspect because it may have had two holders.
@@ -103,7 +106,8 @@ func (c Case) WasDeletedByOther() bool {
 	return c.Lock.Traced != nil && slices.ContainsFunc(c.Lock.Traced.Holds, inspect.TracedHold.DeletedByClient)
 }
 
-// afterForcedRelease continues the verdict on a healthy lock, if an operator has ended one of its traced holds.
+// afterForcedRelease is the sentence to append to the verdict on a healthy lock, if the trace has seen an operator
+// force-release one of its holds. It is "" otherwise.
 func (c Case) afterForcedRelease() text.Safe {
 	isForced := func(h inspect.TracedHold) bool { return h.Forced }
 	wasForced := c.Lock.Traced != nil && slices.ContainsFunc(c.Lock.Traced.Holds, isForced)

@@ -19,7 +19,8 @@ type List struct {
 	Step    Step
 }
 
-// Row describes a lock. Others counts the locks like it in its group that have no row.
+// Row is one line of a [List], about one lock. Others counts the similar locks of the same group that have no row of
+// their own, and that this row therefore stands for too.
 type Row struct {
 	Key, Status, Age, TTL, Holder, Usually, Refused, Note text.Safe
 	Others                                                int
@@ -30,17 +31,19 @@ type Row struct {
 
 // rowGroup identifies the locks that one row may stand for.
 type rowGroup struct {
-	ofKey  string
-	ofName string // the group of its [KnownName]; the numeric keys of advisory locks all have the same ofKey
+	ofKey string
+	// ofName is the group of the lock's readable name ([KnownName]), which only SQL advisory locks have. Their keys are
+	// mere numbers, so ofKey alone would put unrelated advisory locks into one row.
+	ofName string
 }
 
 func (s *Survey) rowGroupOf(l *inspect.Lock) rowGroup {
 	return rowGroup{ofKey: s.groupOf(l), ofName: dialect.GroupOf(KnownName(l))}
 }
 
-// Alike splits locks into sets that can share a row of a table: those of one group with the same problem or the same
-// suspicion. It keeps their order. A leak is represented by its one lock with the status LEAK; its other locks are
-// dropped.
+// Alike divides cases into sets of similar locks, which can share a row of a table. The locks of a set belong to one
+// group, and have the same problem status or the same [Suspicion]. The order of the cases is kept. A leak is
+// represented by its one lock with the status LEAK; its other locks are dropped.
 func (s *Survey) Alike(cases []*Case) (sets [][]*Case) {
 	type kind struct {
 		group     rowGroup
@@ -67,7 +70,8 @@ func (s *Survey) Alike(cases []*Case) (sets [][]*Case) {
 	return sets
 }
 
-// ProblemList lists the problems that get no full answer.
+// ProblemList returns the table of the problems that are not explained in full. It has one row for each set of similar
+// locks, as returned by [Survey.Alike].
 func (w Writer) ProblemList(sets [][]*Case) List {
 	const mostRows = 50
 	list := List{Title: "These locks have a problem too; dlock why KEY" + w.databaseOption() + " explains each:"}
@@ -77,10 +81,12 @@ func (w Writer) ProblemList(sets [][]*Case) List {
 	return list
 }
 
-// SuspectList returns the table of suspects, with the headline as its title. sets is [Survey.Alike] of the suspects,
-// and must not be empty. [Quiet], [Renewing] and [Young] suspects are common on a healthy system, so each of their sets
-// gets only one row, and the parameter few limits the rows of each of these three kinds. The parameter spare is how
-// many Quiet sets may get a second row, for their lock that expires first.
+// SuspectList returns the table of suspects, with the headline as its title. Each element of sets has similar suspects
+// of one group, as returned by [Survey.Alike]; sets must not be empty.
+//
+// Three kinds of suspect are common on a healthy system: [Quiet] (held, with no sign of waiters), [Renewing] and
+// [Young] (too early to tell). A set of these kinds gets only one row, and the parameter few is the most rows for each
+// kind. The parameter spare is how many Quiet sets may get a second row, which shows the set's lock that expires first.
 func (s *Survey) SuspectList(w Writer, sets [][]*Case, few, spare int) (list List) {
 	const mostRows, mostOfGroup = 20, 3
 	var rows [NoSuspicion]int
@@ -127,8 +133,8 @@ func (s *Survey) suspectStep(w Writer) Step {
 	return w.askAbout(*first, "the first lock")
 }
 
-// SuspectLine is one line about the suspects, for an answer that has a problem, or is "". It leaves out the groups that
-// leak.
+// SuspectLine is the line "Less likely: …", which mentions the suspects in an answer that has a problem. It leaves out
+// the suspects of any group with a leak, and is "" if no suspect remains.
 func (s *Survey) SuspectLine(v words.Voice) text.Safe {
 	others := slices.DeleteFunc(slices.Clone(s.Suspects), func(c *Case) bool {
 		return s.leaks[s.groupOf(c.Lock)] != nil
@@ -150,7 +156,8 @@ func (s *Survey) SuspectLine(v words.Voice) text.Safe {
 	return line + "."
 }
 
-// add gives a row to each of the first locks of a set. The last row counts the rest.
+// add appends a row for each of the first locks in set, up to the given number of rows. set has similar locks of one
+// group. The last appended row counts, in its field Others, the locks of set that got no row.
 func (list *List) add(w Writer, set []*Case, rows int) {
 	if rows <= 0 {
 		list.Omitted += len(set)

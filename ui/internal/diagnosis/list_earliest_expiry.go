@@ -10,8 +10,8 @@ import (
 // this file gives the group a second row for the lock that expires first. That lock does not replace the first row,
 // since it may simply have had a shorter TTL.
 
-// hidesEarlierExpiry reports whether some lock in set expires at least a minute before set[0]. The table normally shows
-// only set[0].
+// hidesEarlierExpiry reports whether some lock in set expires at least a minute before set[0]. set has similar suspects
+// of one group, of which the table normally shows only set[0].
 func hidesEarlierExpiry(set []*Case) bool {
 	const leastLead = time.Minute
 	first := set[0].Lock.Expiry.At
@@ -21,7 +21,7 @@ func hidesEarlierExpiry(set []*Case) bool {
 	return first.Sub(set[earliestExpiry(set)].Lock.Expiry.At) >= leastLead
 }
 
-// earliestExpiry returns the index of the lock that expires first. The set's first lock must have a TTL.
+// earliestExpiry returns the index in set of the lock that expires first. set[0] must have a TTL.
 func earliestExpiry(set []*Case) (earliest int) {
 	for i, c := range set {
 		at := c.Lock.Expiry.At
@@ -32,7 +32,7 @@ func earliestExpiry(set []*Case) (earliest int) {
 	return earliest
 }
 
-// withEarliestExpirySecond returns a copy of a set in which the lock that expires first is in second place.
+// withEarliestExpirySecond returns a copy of set in which the lock that expires first has moved to index 1.
 func withEarliestExpirySecond(set []*Case) []*Case {
 	i := earliestExpiry(set)
 	return slices.Concat(set[:1], set[i:i+1], set[1:i], set[i+1:])

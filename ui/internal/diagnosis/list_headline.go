@@ -67,7 +67,8 @@ func (s *Survey) noCauseFound(followsWarning bool) text.Safe {
 	return "No " + onlyIf(followsWarning, "other ") + "cause was found in " + length + "."
 }
 
-// suspectFacts is a sentence about the suspects, or else about the SQL rows that stayed held. It is "" without either.
+// suspectFacts is the headline's sentence about the suspects. If there are none, it is about the locked rows of an SQL
+// table that stayed held during the run. It is "" if there are neither.
 func (s *Survey) suspectFacts() text.Safe {
 	n := len(s.Suspects)
 	rows := len(s.Rows.Suspects())
@@ -116,7 +117,8 @@ func cannotSeeHoldersOf(cases []*Case) text.Safe {
 	return cannotSeeHolders(len(cases), slices.ContainsFunc(cases, isAlive))
 }
 
-// suspectsOnlyLeaders reports whether there are suspects, and each is a [Case.isPlainLeader].
+// suspectsOnlyLeaders reports whether there are suspects, and all of them look like healthy leaders: each is renewed on
+// time, with no sign that its hold should have ended.
 func (s *Survey) suspectsOnlyLeaders() bool { return s.suspectsOnly(Case.isPlainLeader) }
 
 // hasOnlyUnlikelySuspects reports whether each suspect is either a leader's lock, or a key that may be data and is

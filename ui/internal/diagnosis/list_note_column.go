@@ -48,7 +48,9 @@ func (c Case) Note() text.Safe {
 		return c.ageNote()
 	case c.Standing == inspect.WithinLimit && c.Suspicion == Young:
 		return noteWithinLimit
-	case c.losesHolds() && c.TakenOver: // before "no TTL": a GETSET lock keeps its deadline in its value
+	// A client has overwritten an earlier hold. This case precedes "no TTL", since a lock that clients acquire with
+	// GETSET has no TTL by design: its value is the time after which another client may take it over.
+	case c.losesHolds() && c.TakenOver:
 		return noteTakenOver
 	case c.LacksTTL, neverExpires:
 		return NoteNoTTL

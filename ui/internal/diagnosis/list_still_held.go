@@ -36,8 +36,9 @@ func (s *Survey) hasPossibleLocks() bool {
 	return len(s.guessed) > 0 || slices.ContainsFunc(s.OtherHolds, func(l *inspect.Lock) bool { return !l.IsCertain() })
 }
 
-// Held has the keys for the table of locks that are still held, by group and in the order of its rows. They are a
-// survey's [Survey.OtherHolds] and [Survey.Guesses].
+// Held has the keys for the table of locks that are still held, with one element for each group, in the order of the
+// table's rows. The keys are a survey's guesses, and its long holds that are neither problems nor suspects
+// ([Survey.OtherHolds]).
 type Held []*heldGroup
 
 type heldGroup struct {
@@ -49,16 +50,17 @@ type heldGroup struct {
 	guessIndex int
 }
 
-// rowPriority decides which groups get a row if there is no room for all, the highest first. Age alone would give all
-// rows to permanent data, which is older than any incident.
+// rowPriority decides which groups get a row if the table has no room for all of them; a higher priority wins. Choosing
+// the oldest groups instead would fill the table with permanent data keys, which are older than any stuck lock.
 type rowPriority uint8
 
 const (
 	priorityOther rowPriority = iota
 	// priorityChanging is for a key whose value keeps changing. It has no age, and would otherwise come last.
 	priorityChanging
-	// priorityYoungest is for the youngest possible lock whose age is above zero. The very newest keys get
-	// priorityRecent, but may be old data whose idle time a read has just reset.
+	// priorityYoungest is for the group of the youngest guess that already had an age when the run began. Guesses that
+	// seem even newer get priorityRecent, but they may be old data: age is estimated from idle time, which any read
+	// resets.
 	priorityYoungest
 	priorityCertain
 	priorityRecent
@@ -68,7 +70,7 @@ type heldKey struct {
 	lock  *inspect.Lock
 	group rowGroup
 	rank  heldRank
-	// age is the hold's age at the start of the run. It is zero for a hold that is only known from this run.
+	// age is the hold's age at the start of the run. It is zero unless the hold is known to have begun before the run.
 	age                           time.Duration
 	isGuess, renews, changesValue bool
 }
@@ -80,7 +82,9 @@ type heldRank int
 const (
 	heldCertain heldRank = iota
 	heldPossible
-	heldUnlisted // a key that dlock ls does not list; [Case.guessRank] is added to this rank
+	// heldUnlisted is the first of the ranks for keys that dlock ls does not list. Such a key has the rank heldUnlisted
+	// + [Case.guessRank], so that the likelier locks among them come first.
+	heldUnlisted
 )
 
 func (a heldKey) compare(b heldKey) int {
@@ -261,8 +265,9 @@ type HeldRest struct {
 	where     text.Safe
 }
 
-// Lines words the omitted groups, with as many keys as fit into this width. The commands that list the rest follow on
-// the same line, or on a second one if mayAddLine. If no key fits, the result is one line of any width.
+// Lines returns the text "and N more, such as KEY (see COMMAND)", with as many example keys as fit into width columns.
+// If mayAddLine is true, the part in parentheses may move to a second line. If no key fits, the result is a single line
+// without keys, which may be wider than width.
 func (r HeldRest) Lines(width int, mayAddLine bool) []text.Safe {
 	if r.count == 0 {
 		return nil
@@ -302,7 +307,8 @@ func (h Held) likeliestKeys(w Writer) (keys []text.Safe) {
 	return keys
 }
 
-// whereListed names the commands that list the keys of these groups.
+// whereListed names the commands with which the user can see all keys of the groups in h: dlock ls, or dlock why -o
+// json for guesses.
 func (h Held) whereListed(w Writer) text.Safe {
 	hasHolds := slices.ContainsFunc(h, func(g *heldGroup) bool { return !g.first.isGuess })
 	hasGuesses := slices.ContainsFunc(h, func(g *heldGroup) bool { return g.first.isGuess })
