@@ -15,7 +15,8 @@ import (
 // too, and have the data that the lock guards. This file decides which locks the user means by such a name.
 
 // ByName returns the survey of the locks that the user probably means by the named key, such as lock:order:42 for
-// order:42. It returns s itself if there are none. lastOverlap gives [Run.EarlierOverlap] for a key.
+// order:42. It returns s itself if there are no such locks. lastOverlap returns when a recent run saw overlapping
+// holders of a key, or zero.
 func (s *Survey) ByName(lastOverlap func(key string) time.Time) *Survey {
 	matches := s.meantLocks()
 	if len(matches) == 0 {
@@ -32,14 +33,14 @@ func (s *Survey) ByName(lastOverlap func(key string) time.Time) *Survey {
 	return NewSurvey(s.Snapshot, run, s.assess)
 }
 
-// meantLocks returns the locks that the user probably means instead of the named key. If that key is unused, they are
-// the locks whose keys contain it. If it may exist as data, the user may have meant it after all, so a lock is returned
-// only if its key adds just "lock" to the name, as in lock:NAME, and it may be stuck.
+// meantLocks returns the locks that the user probably means instead of the named key NAME. If the key NAME is unused,
+// they are all locks whose keys contain NAME. If the key NAME may exist as data, the user may really mean that key. The
+// result then has only locks that may be stuck, and whose keys add just "lock" to NAME, as lock:NAME does.
 func (s *Survey) meantLocks() []Case {
 	switch {
 	case s.isUnusedKey():
 		return s.preferSeparated(s.locksWithName())
-	case s.mayNameRecord() && !s.IsInOtherDatabase(): // if it is there, the answer must say so instead
+	case s.mayNameRecord() && !s.IsInOtherDatabase(): // a key in another database is reported as such instead
 		hasOtherWord := func(c Case) bool { return !isOwnLock(c.Lock.ID.Key, s.Keys[0]) }
 		meant := s.preferSeparated(slices.DeleteFunc(s.locksWithName(), hasOtherWord))
 		return slices.DeleteFunc(meant, func(c Case) bool { return !c.isWorthNaming() })
@@ -100,8 +101,8 @@ func (s *Survey) mayNameRecord() bool {
 	return isData || c.isDeniedByACL() || isElsewhere
 }
 
-// UnscannedLockKeys returns the usual lock keys for the name that the user has given, such as lock:NAME. It is nil once
-// a lock was found for the name, or the scan is complete.
+// UnscannedLockKeys returns keys such as lock:NAME to read directly, since the unfinished scan may not have reached
+// them. NAME is the user's argument. The result is nil once a lock was found for NAME, or the scan is complete.
 func (s *Survey) UnscannedLockKeys() []string {
 	typed := s.beforeJoinedMatch()
 	seeksLock := typed.Literal == nil && (typed.isUnusedKey() || typed.mayNameRecord())
@@ -121,10 +122,11 @@ func (s *Survey) isPolled(key string) bool { return slices.ContainsFunc(s.Locks,
 // it.
 func (s *Survey) namesNothing() bool { return s.Literal == nil && s.isUnusedKey() }
 
-// isUnusedKey reports whether nothing shows that the user has meant the named key itself.
+// isUnusedKey reports whether the named key is neither stored nor used by clients, and was not found in another
+// database either. The user then probably means a lock with a similar key.
 func (s *Survey) isUnusedKey() bool { return s.isUnusedHere() && !s.IsInOtherDatabase() }
 
-// isUnusedHere is [Survey.isUnusedKey], but ignores the server's other databases.
+// isUnusedHere reports whether the named key is neither stored nor used by clients in the inspected database.
 func (s *Survey) isUnusedHere() bool {
 	if !s.IsMissing() || s.NamesTable() {
 		return false
@@ -149,8 +151,8 @@ func (s *Survey) mayBeMeant(l *inspect.Lock) bool {
 	return l.IsCertain() && !s.isLockBySearch(l) || Case{Lock: l}.mayBeLock()
 }
 
-// isLockBySearch reports whether a key counts as a lock only because it matches a glob that dlock why has added, such
-// as NAME*. Any key that stores a token counts as a lock under such a glob.
+// isLockBySearch reports whether the only reason to treat a key as a lock is that it matches a glob, such as NAME*,
+// that dlock why has added in order to search. That proves little: any matching key that stores a token is listed.
 func (s *Survey) isLockBySearch(l *inspect.Lock) bool {
 	extends := func(searched string) bool { return strings.HasPrefix(l.ID.Key, searched) }
 	extendsSearch := extends(s.Keys[0]) || slices.ContainsFunc(s.Candidates, extends)
@@ -189,7 +191,7 @@ func (s *Survey) MatchSentence(v words.Voice) text.Safe {
 	return noKey + "One lock with that name was found" + unscanned + ":"
 }
 
-// MatchList lists the locks that have an ambiguous name, first those with a problem.
+// MatchList lists the locks that the user may mean, when the given name matches several. Problems come first.
 func (s *Survey) MatchList(w Writer) List {
 	const mostRows = 10
 	list := List{Title: w.withDatabase(s.MatchSentence(w.Voice))}

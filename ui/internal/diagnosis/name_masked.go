@@ -13,7 +13,7 @@ import (
 // maskLength is the length of a mask, which is "sha256:" and a hash.
 var maskLength = len("sha256:") + len(dialect.HashOf(""))
 
-// PlainParts returns the texts before, between and after the masks of a name.
+// PlainParts returns the readable parts of a masked key: the texts before, between and after its sha256:HASH parts.
 func PlainParts(name string) (parts []string) {
 	for {
 		plain, isMasked := dialect.BeforeMask(name)

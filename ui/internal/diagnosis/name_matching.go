@@ -51,7 +51,7 @@ func continuesWord(prefix, name string) bool {
 
 func isInWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// isBoundary reports whether a segment of the key begins or ends at an index.
+// isBoundary reports whether the key can be cut at byte i without splitting a word, a number, a date or an IP address.
 func isBoundary(key string, i int) bool {
 	before, _ := utf8.DecodeLastRuneInString(key[:i])
 	after, _ := utf8.DecodeRuneInString(key[i:])
@@ -101,7 +101,7 @@ func isOnlyLock(added string) bool {
 	return strings.EqualFold(word, "lock") || strings.EqualFold(word, "locks")
 }
 
-// usualLockKeys has the most common of the keys that [isOwnLock] accepts.
+// usualLockKeys returns the keys under which libraries most often store the lock of a name, such as lock:NAME.
 func usualLockKeys(name string) []string {
 	keys := []string{"lock:" + name, "locks:" + name, "lock:{" + name + "}", name + ":lock", name + ".lock", name + "_lock"}
 	for _, key := range []string{"lock" + name, "_lock" + name} {

@@ -17,7 +17,7 @@ import (
 // MostSimilar is how many keys a [Ranking] keeps.
 const MostSimilar = 8
 
-// Ranking keeps the keys that are the likeliest to be the lock of a name.
+// Ranking collects keys that contain Name, and keeps the few that are most likely the lock that the user means by Name.
 type Ranking struct {
 	Name string
 	best []rankedKey
@@ -40,7 +40,7 @@ func compareRanks(a, b rankedKey) int {
 	)
 }
 
-// Add takes a key that contains the name, and of which nothing else is known.
+// Add ranks a key that contains r.Name. It judges only the key's text, since nothing else is known of the key.
 func (r *Ranking) Add(key string) { r.add(r.byName(key)) }
 
 func (r *Ranking) byName(key string) rankedKey {
@@ -68,7 +68,8 @@ func (r *Ranking) Keys() (keys []string) {
 	return keys
 }
 
-// KeysWithName returns the likeliest of the polled locks and scanned keys that contain the named key.
+// KeysWithName returns up to [MostSimilar] keys that contain the user's KEY argument, first the one that is most likely
+// the lock that the user means. It considers both the polled locks and the keys that only the scan has seen.
 func (s *Survey) KeysWithName() []string {
 	return s.rankKeys(func(rankedKey) bool { return true }).Keys()
 }
@@ -139,7 +140,7 @@ func (s *Survey) hiddenKeys() []rankedKey {
 			return nil
 		}
 		typed = s
-		answered = s.locksWithName() // see [Survey.WithSameName]
+		answered = s.locksWithName() // the step that [Survey.WithSameName] adds covers these locks
 	}
 	isAnswered := make(map[string]bool, len(answered)+1)
 	for _, c := range answered {

@@ -21,7 +21,7 @@ func (s *Survey) rank() {
 // locks of a leak stay together, at the place of the most harmful one.
 func Compare(a, b Case) int { return CompareWith(a, b, cmp.Compare[string]) }
 
-// CompareWith is [Compare] with another order for the keys of equal cases.
+// CompareWith orders two cases as [Compare] does, but breaks a tie by calling compareKeys on their locks' keys.
 func CompareWith(a, b Case, compareKeys func(a, b string) int) int {
 	inOneLeak := a.leak != nil && b.leak != nil && a.leak.group == b.leak.group
 	if !inOneLeak {
@@ -112,7 +112,8 @@ func (c Case) rankedDemand() inspect.Demand {
 	return c.Demand
 }
 
-// compareAges puts the oldest first. It compares whole seconds, so that the order of reads in one poll does not decide.
+// compareAges puts the oldest hold first. It compares whole seconds; otherwise the order in which one poll happened to
+// read two keys would decide which hold counts as older.
 func compareAges(a, b Case) int {
 	aSince := a.oldSince()
 	bSince := b.oldSince()
@@ -131,7 +132,7 @@ func (c Case) oldSince() time.Time {
 	return c.Age.Since()
 }
 
-// firstIf returns the result of a comparison: -1 if its first value comes first, and otherwise 1.
+// firstIf turns "a sorts before b" into the result of a compare function: -1 if isFirst, and otherwise 1.
 func firstIf(isFirst bool) int {
 	if isFirst {
 		return -1
@@ -148,7 +149,8 @@ func sortCases(cases []*Case) {
 	slices.SortStableFunc(cases, func(a, b *Case) int { return Compare(*a, *b) })
 }
 
-// countQuiet stores in each quiet suspect how many quiet suspects its group has.
+// countQuiet counts the [Quiet] suspects (held, not renewed and not wanted) of each group. It stores the group's count
+// in the field quietInGroup of each of these suspects.
 func (s *Survey) countQuiet() {
 	groups := make([]string, len(s.Suspects))
 	sizes := make(map[string]int)

@@ -9,8 +9,8 @@ import (
 // Suspicion says why a lock without a problem may still be the one that keeps work from running.
 type Suspicion uint8
 
-// The suspicions. Quiet and the later ones are common on a healthy system. [compareSuspects] decides the order of a
-// list.
+// The reasons for suspecting a lock. Quiet and the constants after it are common on a healthy system. A list of
+// suspects is ordered by [compareSuspects], not simply by these values.
 const (
 	// Unusual means that something is wrong with the lock. For example, its hold is far older than others of its group,
 	// its renewals have stopped, or it has expired while clients kept trying.
@@ -32,7 +32,8 @@ const (
 // be shorter.
 const youngFor = time.Minute
 
-// Kind is the value of "kind" in docs/why.schema.json.
+// Kind says why the lock is a suspect: "unusual", "wanted", "quiet" or "renewing". It is "" for [NoSuspicion]. JSON
+// output has it in the field "kind"; see docs/why.schema.json.
 func (c Case) Kind() string {
 	if c.isQuiet() {
 		return "quiet"

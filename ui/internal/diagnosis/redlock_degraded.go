@@ -45,8 +45,8 @@ func DegradedAdvice(locks int) text.Safe {
 	return "Do not restart any node that stores " + words.Verb(locks, "it", "them") + ". Let a leader acquire its lock again."
 }
 
-// SharedDegraded returns the degraded locks that get one verdict together, or nil if they are few. It leaves out the
-// [Unusual] and [Wanted] suspects, which keep their own verdicts.
+// SharedDegraded returns the degraded locks that the answer sums up in one verdict, or nil if there are so few that
+// each gets its own. It leaves out the [Unusual] and [Wanted] suspects, which always get their own verdicts.
 func (s *Survey) SharedDegraded() []*Case {
 	const few = 8
 	shared := slices.DeleteFunc(slices.Clone(s.Degraded), func(c *Case) bool { return c.Suspicion < Quiet })
@@ -78,8 +78,8 @@ func degradedMeaning() text.Safe {
 	return words.StatusWord(inspect.CopiesDegraded.Status()) + ": " + words.StatusMeaning(inspect.StatusDegraded)
 }
 
-// withCopies adds the missing votes of a degraded lock to the answer about its hold. It adds a step only if the hold is
-// neither a problem nor a suspect, or may be a leader's.
+// withCopies extends the answer about a degraded lock: it says that the lock is degraded, and which votes are missing.
+// It also adds advice on those votes, but only if the lock is neither a problem nor a suspect, or may be a leader's.
 func (c explainedLock) withCopies(a Answer) Answer {
 	f := c.findingWithID(evidence.FindingDegraded)
 	if c.Copies != inspect.CopiesDegraded {

@@ -71,7 +71,7 @@ func ShardsHint(s *inspect.Snapshot) text.Safe {
 		if count == 0 || l.State != inspect.Partial || !l.IsCertain() || l.Hot() {
 			continue
 		}
-		if len(lostInRestarts(l, inspect.Age{}, started)) > 0 { // a partial lock has no age
+		if len(lostInRestarts(l, inspect.Age{}, started)) > 0 { // dlock knows no age for a lock without a quorum
 			return ""
 		}
 		nodes[node] = true
@@ -83,7 +83,7 @@ func ShardsHint(s *inspect.Snapshot) text.Safe {
 	return "No lock was found on two nodes. If these servers are shards and not a Redlock, inspect one at a time."
 }
 
-// lastStoredOn counts the nodes that store a lock or were seen to drop it, and names one of them.
+// lastStoredOn counts the nodes that store the lock now, or on which dlock saw it end. It also names one such node.
 func lastStoredOn(l *inspect.Lock) (node string, count int) {
 	for i := range l.Copies {
 		c := &l.Copies[i]

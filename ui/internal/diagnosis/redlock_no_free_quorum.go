@@ -14,7 +14,8 @@ import (
 // quorum. The token may be a dead holder's, or belong to a client whose attempt is still waiting for the unreachable
 // node. The only difference that dlock can see is that a dead holder's token stays.
 
-// noFreeQuorum is the sentence about a lock that [Case.lacksFreeQuorum].
+// noFreeQuorum is the verdict on a lock for which too few nodes are free to make a quorum, because some nodes are
+// unreachable and others store a token.
 func (c explainedLock) noFreeQuorum() text.Safe {
 	down := c.nodesWith(inspect.AnswerUnreachable)
 	unreachable := words.Listed(down) + words.Verb(len(down), " is", " are") + " unreachable"
@@ -54,8 +55,8 @@ func (c explainedLock) tokensComeAndGo() bool {
 	return traced.Ending == trace.Released && isRecent(traced.End) || slices.ContainsFunc(c.Lock.Copies, wasReplaced)
 }
 
-// restoreNodes is the step for a lock without a free quorum. If its tokens keep changing, it does not advise waiting
-// for their expiry, since their clients release them.
+// restoreNodes is the step for a lock for which too few nodes are both reachable and free to make a quorum. If the
+// lock's tokens keep changing, their clients are releasing them, so the step does not advise waiting for an expiry.
 func (c explainedLock) restoreNodes() Step {
 	step := Step{Kind: StepFix, Advice: c.causeAdvice(), Lead: "To check the servers:", Commands: c.command("doctor", nil)}
 	if c.tokensComeAndGo() {

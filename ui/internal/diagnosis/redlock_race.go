@@ -12,7 +12,8 @@ import (
 // then has the status DEGRADED, but nothing is broken and no work is stuck. A survey therefore only mentions it in
 // [Survey.RaceNote].
 
-// withoutRace makes a degraded lock count as healthy if a race between clients explains its missing votes.
+// withoutRace changes a degraded lock's assessment to say that it has enough votes, if the missing votes may just have
+// gone to a client that tried to acquire the lock at the same time.
 func (s *Survey) withoutRace(l *inspect.Lock, a inspect.Assessment) inspect.Assessment {
 	if a.Copies == inspect.CopiesDegraded && s.votersAreHealthy && !s.mayHaveLostVote(l, a.Age) {
 		a.Copies = inspect.CopiesSufficient

@@ -14,10 +14,10 @@ import (
 // a trace shows of such skipped nodes. A client that uses a plain lock on one node on purpose looks the same, so the
 // lock does not count as a problem. At most it becomes a suspect, and the answer is incomplete.
 
-// Skipped is a lock that some clients try without some nodes.
+// Skipped describes a Redlock lock for which some clients send their attempts to only some of the nodes.
 type Skipped struct {
 	Lock *inspect.Lock
-	// Skips has an entry for each set of such clients, first those that miss the most nodes.
+	// Skips groups these clients by the nodes that they skip. The entry with the most skipped nodes comes first.
 	Skips []who.Skip
 	// spare is the number of nodes beyond a quorum.
 	spare int
@@ -44,11 +44,12 @@ func (k *Skipped) isSuspect() bool {
 	return k.LacksQuorum() || k.hasDifferentNodes() || k != nil && k.needsFailedNode
 }
 
-// ClientsLackQuorum reports whether some clients reach too few nodes for a quorum. What the trace of one node shows as
-// their holds were then really failed attempts.
+// ClientsLackQuorum reports whether some clients reach too few nodes for a quorum. The trace of a single node may then
+// show these clients acquiring the lock, although each of their attempts has failed as a whole.
 func (c Case) ClientsLackQuorum() bool { return c.skipped.LacksQuorum() }
 
-// addSkipped finds the answer's locks whose clients skip nodes, and adds the suspects among them.
+// addSkipped fills s.Skipped with the answer's locks whose clients skip nodes. It also adds such a lock to s.Suspects
+// if its clients reach no quorum, or reach different nodes.
 func (s *Survey) addSkipped() {
 	if len(s.Reach.Skips) == 0 || !s.isRedlockWithQuorum() {
 		return
@@ -74,7 +75,7 @@ func (s *Survey) addSkipped() {
 	slices.SortStableFunc(s.Skipped, compareSkipped)
 }
 
-// availableTo counts the nodes that are up, and that the clients of a skip were not seen to miss.
+// availableTo counts the nodes that the clients in skip may be using: those that are up and not in skip.Missed.
 func (s *Survey) availableTo(skip who.Skip) (nodes int) {
 	for _, n := range s.Target.Nodes {
 		if n.Up() && !slices.Contains(skip.Missed, n.Name) {
@@ -84,8 +85,8 @@ func (s *Survey) availableTo(skip who.Skip) (nodes int) {
 	return nodes
 }
 
-// skippedLocks returns the locks to check for skipped nodes. With a named key, they are the locks that the answer is
-// about. Otherwise they are the most recently tried lock of each [who.Skip].
+// skippedLocks returns the locks that addSkipped examines. With a named key, they are the locks that the answer is
+// about. Otherwise there is one for each group of clients that skip nodes: the lock that this group tried last.
 func (s *Survey) skippedLocks() (locks []*inspect.Lock) {
 	if s.Asked != nil {
 		return s.answeredLocks()
@@ -109,8 +110,8 @@ func (s *Survey) withoutRestarted(skip who.Skip) []string {
 	})
 }
 
-// markSkipped stores k in each case of its lock, and lists the lock as a suspect if k makes it one. It does not change
-// the assessment, which decides what is a problem and when the run ends.
+// markSkipped sets the field skipped to k in every Case of k.Lock, and adds the lock to s.Suspects if k.isSuspect(). It
+// leaves the lock's assessment alone, so skipped nodes affect neither the problems nor when the run ends.
 func (s *Survey) markSkipped(k *Skipped) {
 	isOfLock := func(c *Case) bool { return c != nil && c.Lock == k.Lock }
 	if k.isSuspect() && !slices.ContainsFunc(slices.Concat(s.Problems, s.Suspects), isOfLock) {
@@ -141,7 +142,7 @@ func compareSkipped(a, b *Skipped) int {
 	return 0
 }
 
-// Statement says which clients reach which nodes. subject stands for the lock.
+// Statement is a sentence on which clients reach which nodes. It begins with subject, which is the lock's key or "It".
 func (k *Skipped) Statement(subject text.Safe) text.Safe {
 	const mostSkips, mostHosts = 3, 3
 	var clauses text.Safe
@@ -167,7 +168,7 @@ func (k *Skipped) Statement(subject text.Safe) text.Safe {
 	return subject + " is not tried on all nodes: " + clauses + "."
 }
 
-// Advice says what follows from the statement, and what to check.
+// Advice says what the skipped nodes mean for the lock, such as a risk of two holders, and what the user should check.
 func (k *Skipped) Advice() text.Safe {
 	const check = "Check its network, its login and its list of nodes."
 	const stopsAtQuorum = "A healthy client that stops at a quorum looks the same."
@@ -195,8 +196,8 @@ func (k *Skipped) Advice() text.Safe {
 	return words.Join(" ", atOnce, margin, check, onlyIf(first.MayStopAtQuorum, stopsAtQuorum))
 }
 
-// doubtfulQuorum returns a gap if clients seem to reach no quorum, or different nodes. Only their code shows whether
-// that is intended.
+// doubtfulQuorum returns a gap if some clients seem to reach too few nodes for a quorum, or if two clients seem to use
+// different nodes. dlock cannot tell whether that is intended; only the clients' code shows it.
 func (s *Survey) doubtfulQuorum() []Gap {
 	switch {
 	case len(s.Skipped) == 0 || !s.Skipped[0].isSuspect():
@@ -220,11 +221,11 @@ func (s *Survey) skippedNodes(v words.Voice) text.Safe {
 	return words.Join(" ", first.Statement(v.Key(first.Lock.ID.Key)), first.Advice(), onlyIf(more > 0, others))
 }
 
-// withSkippedNodes adds to the answer about a lock which nodes its clients skip. If the verdict would reassure, it
-// replaces the verdict.
+// withSkippedNodes adds a sentence and a step about the nodes that a lock's clients skip. If the verdict calls the lock
+// healthy or free, and the skipped nodes cast doubt on that, these two replace the verdict and its steps.
 func (c explainedLock) withSkippedNodes(a Answer) Answer {
 	k := c.skipped
-	if k == nil || !c.Named && !c.StandsAlone { // an answer about all locks already begins with this
+	if k == nil || !c.Named && !c.StandsAlone { // an answer about all locks names the skipped nodes at its top
 		return a
 	}
 	step := Step{Kind: StepFix, Advice: k.Advice()}

@@ -22,7 +22,7 @@ func (r Run) TracedNodes() (names []string) {
 	return names
 }
 
-// UncheckedNodes names the nodes of a Redlock that are up, but of which dlock has not learnt which clients use them.
+// UncheckedNodes names the nodes of a Redlock that are up, but for which dlock does not know which clients use them.
 func (s *Survey) UncheckedNodes() (names []string) {
 	for i, n := range s.Reach.Nodes {
 		isUp := i < len(s.Target.Nodes) && s.Target.Nodes[i].Up()
@@ -34,8 +34,8 @@ func (s *Survey) UncheckedNodes() (names []string) {
 }
 
 // untracedNodes is the gap about the nodes of a Redlock that were not traced. It normally sets no Cause, since polling
-// still reads the locks on those nodes. It makes the answer incomplete only if a held lock's waiters could not be seen;
-// see [Run.isOutsideTrace].
+// still reads the locks on those nodes. It sets one, which makes the answer incomplete, only if another client's
+// MONITOR kept the trace on nodes where a held lock is neither stored nor tried, so that its waiters were hidden.
 func (s *Survey) untracedNodes() Gap {
 	traced := s.TracedNodes()
 	if len(s.Monitored) > 0 && slices.ContainsFunc(s.longOrAskedHolds(), s.isOutsideTrace) {
@@ -64,7 +64,8 @@ func (s *Survey) untracedNodes() Gap {
 		words.Verb(len(traced), " was", " were") + " traced" + reason}
 }
 
-// longOrAskedHolds returns the locks whose waiters would change the answer.
+// longOrAskedHolds returns the named lock, or else the suspects and the other locks that have stayed held. These are
+// the locks for which it matters whether dlock could see their waiters.
 func (s *Survey) longOrAskedHolds() []*inspect.Lock {
 	if s.Asked != nil {
 		return []*inspect.Lock{s.Asked.Lock}
@@ -95,8 +96,8 @@ func (r Run) isOutsideTrace(l *inspect.Lock) bool {
 	return true
 }
 
-// unseenNodes is the gap for a named lock that seems healthy, but was not seen on a quorum. It is zero if skipped or
-// unchecked nodes already explain that.
+// unseenNodes is the gap for a named lock that seems healthy, but that dlock never saw on a quorum of nodes. The gap is
+// zero if the answer already gives a reason: the lock's clients skip nodes, or dlock could not check some nodes.
 func (s *Survey) unseenNodes(w Writer) Gap {
 	if s.Asked == nil || s.Asked.Conclusion != inspect.SeemsHealthy || s.Asked.skipped != nil {
 		return Gap{}
@@ -110,7 +111,8 @@ func (s *Survey) unseenNodes(w Writer) Gap {
 		" (nodes are traced in turn, which can miss a healthy lock that is rarely used)"}
 }
 
-// lacksProvenQuorum reports whether the lock's traced holds may all have been attempts on a minority of a Redlock.
+// lacksProvenQuorum reports whether neither the trace nor polling has seen the lock on a quorum of a Redlock's nodes.
+// The acquisitions that the trace saw on single nodes may then all have been parts of failed attempts.
 func (c explainedLock) lacksProvenQuorum() bool {
 	mayBeMinority := len(c.Run.TracedNodes()) > 0 || c.skipped != nil
 	if !mayBeMinority || c.Lock.State == inspect.Held || c.Run.Reach.OnQuorum[c.Lock.ID.Key] {

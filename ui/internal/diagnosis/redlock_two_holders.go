@@ -20,7 +20,7 @@ type rival struct {
 	// The field nodes names the nodes that still store the token, and restarted those that may have lost it. Together
 	// they are a quorum.
 	nodes, restarted []string
-	// leftover is the lock's finding about such a token, whose advice dlock get prints too.
+	// leftover is the lock's finding that a second token remains on some nodes. dlock get prints its advice too.
 	leftover *inspect.Finding
 }
 
@@ -101,7 +101,8 @@ func (s *Survey) UnlistedRivals() (cases []Case) {
 	return cases
 }
 
-// twoHolders warns of the first of the listed locks that have a rival and counts the others, or is "".
+// twoHolders is the warning that a lock may have two holders after a node's restart, or "". If that applies to several
+// locks, the warning describes the one whose key sorts first, and gives the number of the others.
 func (s *Survey) twoHolders(v words.Voice) text.Safe {
 	var rivals []*rival
 	for _, l := range s.listedLocks() {

@@ -14,15 +14,15 @@ const (
 	// shortest is the least length of a run on Redis, which lets the first MONITOR samples catch clients that retry.
 	// Other stores list their waiters directly, so a run on them needs only shortestInStore.
 	shortest, shortestInStore = 3 * time.Second, time.Second
-	// slowRetry is how long to wait for a client that tries every five seconds.
+	// slowRetry is how long a run must last to see an attempt by a client that retries only every five seconds.
 	slowRetry = 6500 * time.Millisecond
 	// unusedForLong is the idle time above which a run stops waiting for a client to try the lock. It equals the normal
 	// length of a run, which would probably miss a client that tries less often than this.
 	unusedForLong = 15 * time.Second
 )
 
-// IsSettled reports whether the run can end early, because it has a problem that more evidence is unlikely to change.
-// Without a problem a run takes its full time, since a faulty lock shows nothing between two incidents.
+// IsSettled reports whether the run can end early, because it has found a problem that more evidence is unlikely to
+// change. A run that has found no problem takes its full time, since a faulty lock looks healthy between incidents.
 func (s *Survey) IsSettled() bool {
 	switch {
 	case s.Count() == 0 || s.mayStillChange || s.Stalled:
@@ -46,7 +46,7 @@ func (s *Survey) mayChange(c Case) bool {
 		return isContended && !c.Status.Problem()
 	case name == inspect.StatusDeadlock || name == inspect.StatusConvoy || words.HasAlarmElsewhere(c.Status):
 		return false
-	case c.showsOverlap() && !c.hasConfirmedBug(): // the next incident may confirm it
+	case c.showsOverlap() && !c.hasConfirmedBug(): // a further overlap of holders may prove a bug in the clients
 		return true
 	case c.Holder.WaitsFor != "", c.awaitsRenewal(), c.splitMayBeRenewed():
 		return true
@@ -64,7 +64,8 @@ func (s *Survey) mayChange(c Case) bool {
 	case c.Status.Problem() && c.isSettledByLimit():
 		return false
 	case c.Status.Problem():
-		// A client may yet try the lock, or a release in its group may show that this hold is no long job.
+		// Watch a little longer: a first waiter may still appear, or the release of another lock of the group may show
+		// how long such holds normally last.
 		lacksEvidence := !c.Demand.Any() || c.Conclusion == inspect.SeemsStuck
 		return lacksEvidence && s.Elapsed() < slowRetry
 	}

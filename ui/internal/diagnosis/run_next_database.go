@@ -110,8 +110,9 @@ func (s *Survey) dropPairedDatabase() {
 	s.RetriedIn = slices.DeleteFunc(slices.Clone(s.RetriedIn), func(number int) bool { return number == s.Pair.Other })
 }
 
-// Outranks is called on the survey of a run's second database. It reports whether that survey has found something
-// relevant, so that its answer takes precedence over the first database's.
+// Outranks is called on the survey of a run's second database. It reports whether that survey has found a likely cause
+// of stuck work, the named key, or a key that contains that name. Its answer then takes precedence over the first
+// database's.
 func (s *Survey) Outranks() bool {
 	if s.Asked == nil {
 		return s.hasLikelyCause()

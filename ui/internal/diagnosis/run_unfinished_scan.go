@@ -20,7 +20,8 @@ func (s *Survey) LockNamesPercent() int {
 	return min(s.Scan.MatchPercent, s.Scan.LockNamesPercent)
 }
 
-// AwaitsLockNames reports whether the scan of lock names is unfinished, and can go on.
+// AwaitsLockNames reports whether the scan for keys that are named like locks is unfinished, and more time would
+// advance it. It is false if the user has named a key.
 func (s *Survey) AwaitsLockNames() bool {
 	if s.Asked != nil || s.Stalled || s.Scan.Cut {
 		return false
@@ -65,12 +66,13 @@ func (s *Survey) endOfScan(percent int, margin time.Duration) time.Time {
 	return s.Began.Add(s.Elapsed()*100/time.Duration(percent) + margin)
 }
 
-// lockNameGlobs are the user's globs, or else one for the names with a lock word.
+// lockNameGlobs returns the globs for a dlock ls that lists all locks: those that the user has given or configured, or
+// else *[Ll]ock*.
 func (s *Survey) lockNameGlobs() []string {
 	switch {
 	case len(s.Globs) > 0:
 		return s.Globs
-	case len(s.Scan.Match) > 0 && s.Scan.Match[0] != inspect.DefaultMatch: // from an option or a profile
+	case len(s.Scan.Match) > 0 && s.Scan.Match[0] != inspect.DefaultMatch: // the user has configured a glob
 		return s.Scan.Match[:1]
 	}
 	return []string{"*[Ll]ock*"}

@@ -17,7 +17,8 @@ func (s *Survey) Failovers() []inspect.NodeFinding {
 	})
 }
 
-// AfterFailover says what a failover means for the locks.
+// AfterFailover is the text that follows the finding f about a failover. It warns that a lock whose release failed
+// during the failover stays until it expires, and adds f's advice.
 func AfterFailover(f inspect.NodeFinding) text.Safe {
 	return "A lock whose release failed then stays until it expires. " + words.Prose(f.Advice)
 }
@@ -63,7 +64,7 @@ func (c explainedLock) expiryInFailover() text.Safe {
 		"unless the first had released it on the old primary."
 }
 
-// shortAdviceOnFailover is the [explainedLock.shortAdvice] for an expiry that a failover may have caused, or "".
+// shortAdviceOnFailover is the live view's brief advice on a hold that may have expired because of a failover, or "".
 func (c Case) shortAdviceOnFailover() text.Safe {
 	// failoverBehindExpiry ignores a failover once a trace has proven two holders. But a holder that kept renewing on
 	// the old primary explains even that, so check for this case first.
@@ -104,8 +105,8 @@ func (c Case) earlierFailover() Fact {
 	return Fact{AboutFailover, onlyIf(isNew, "time unknown; if during the hold, the release may have been lost")}
 }
 
-// failoverNote is the first suspect's note about a failover, for the headline. It is "" if the answer already begins
-// with the failover.
+// failoverNote is the headline's sentence that a failover may explain why the first suspect is still held. It is "" if
+// the answer already begins with a report of the failover.
 func (s *Survey) failoverNote() text.Safe {
 	if len(s.Suspects) == 0 || len(s.Failovers()) > 0 {
 		return ""

@@ -44,7 +44,8 @@ func (c explainedLock) mayStemFromStall() bool {
 	})
 }
 
-// withOwnStall names the stall as the likely cause, in place of the advice to change the application.
+// withOwnStall changes the answer about a lock that was stored while dlock's own trace stalled the server. The answer
+// then names that stall as the likely cause, instead of advising a change to the application.
 func (c explainedLock) withOwnStall(a Answer) Answer {
 	if c.Class() == Other || c.Holder.Renews() || !c.mayStemFromStall() {
 		return a

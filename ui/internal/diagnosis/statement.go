@@ -45,7 +45,8 @@ func (s *Survey) hasLapsedProblem(l inspect.Leadership) bool {
 	})
 }
 
-// ExplainLeader is the answer about a missing leader. It has no step if the answer about a lock follows.
+// ExplainLeader is the answer about a missing leader. It has no step if the leader's lock is still stored but no longer
+// renewed, and gets its own answer with steps below this one.
 func (s *Survey) ExplainLeader(w Writer, l inspect.Leadership) Answer {
 	a := Answer{Sentence: w.Voice.MissingLeader(l, s.At) + ": " + w.Voice.WhyNoLeader(l) + "."}
 	var grace text.Safe
@@ -65,14 +66,15 @@ func (s *Survey) ExplainLeader(w Writer, l inspect.Leadership) Answer {
 	return a
 }
 
-// IsOnlyMissingLeader reports whether the answer about a missing leader is all that there is to say of the named key.
+// IsOnlyMissingLeader reports whether the named key is a stated leader's lock that is neither stored nor used. The
+// answer then only says that the leader is missing, and has no separate verdict on the key.
 func (s *Survey) IsOnlyMissingLeader() bool {
 	return len(s.MissingLeaders) > 0 && s.IsMissing() && len(s.Commands) == 0 && !s.IsAmbiguous()
 }
 
-// statedSuspicion returns the suspicion of a lock with a stated hold limit. The result applies is false, and the usual
-// rules decide, if there is evidence against the lock besides its age and its waiters, such as renewals that have
-// stopped.
+// statedSuspicion returns the suspicion of a lock with a stated hold limit. The second result is false if the limit
+// does not decide the suspicion, for example because the lock's renewals have stopped. The caller then uses the rules
+// for locks without a statement.
 func (c Case) statedSuspicion() (suspicion Suspicion, applies bool) {
 	isJob := c.Standing == inspect.WithinLimit || c.Standing == inspect.AgeUnknown
 	isDecided := c.Conclusion != inspect.SeemsUndecided && c.Conclusion != inspect.SeemsSuspect
@@ -99,8 +101,8 @@ func (c Case) hasNormalAge() bool {
 // letItFinish is the first advice for a hold of normal age.
 const letItFinish = "Its age is normal, so wait for its holder to finish."
 
-// statedVerdict is the verdict on a lock that has a statement and no problem. In the sentence it follows the lock's
-// key. It is "" if other evidence says more.
+// statedVerdict is the verdict on a lock that has a statement and no problem, such as "is held, within its stated limit
+// of 2h". It is printed after the lock's key. It is "" if the verdict should rest on other evidence instead.
 func (c explainedLock) statedVerdict() text.Safe {
 	if c.Standing == inspect.Lapsed {
 		return "is a stated leader's lock, but its renewals have stopped"
@@ -154,8 +156,8 @@ func (c explainedLock) matchesOtherLimits(glob string) bool {
 	if own != nil {
 		group := inspect.Statement{Glob: glob}
 		isUnstated := func(s *inspect.Statement) bool { return s == nil }
-		// The release would use this lock's stated limit as its age. That is unsafe if the glob also matches locks to
-		// which this limit does not apply.
+		// The release would pass this lock's stated limit to --if-held-for. That is unsafe if the glob also matches
+		// locks to which this limit does not apply.
 		if releasing.MayOutlast(own, age) || !group.IsCoveredBy([]string{own.Glob}) || matchesLock(isUnstated) {
 			return true
 		}

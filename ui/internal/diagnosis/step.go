@@ -73,8 +73,8 @@ func asGlob(key string) string { return strings.TrimSuffix(dialect.PrefixGlob(ke
 // longestAdvisedRun is the longest --for that a step suggests, since a person would not wait longer for an answer.
 const longestAdvisedRun = 2 * time.Minute
 
-// runUntil returns the value of --for that lets a new run observe for as long as this run would have by the time until.
-// It counts from the start of this run and not from now, since a new run must gather all evidence again.
+// runUntil returns a value for the option --for: the time from the start of this run to until, plus a margin. It counts
+// from the start of this run and not from now, since a new run must gather all evidence again.
 func (w Writer) runUntil(until time.Time) time.Duration {
 	const margin, step = 5 * time.Second, 30 * time.Second
 	began := w.Run.Began
@@ -84,7 +84,8 @@ func (w Writer) runUntil(until time.Time) time.Duration {
 	return text.RoundUp(max(until.Sub(began), w.Snapshot.At.Sub(began))+margin, step)
 }
 
-// canWaitUntil reports whether a run until this time, which may be zero, is short enough to be advised.
+// canWaitUntil reports whether a step may advise a run that observes for as long as from this run's start to until. It
+// is false if until is zero, or if that run would exceed longestAdvisedRun.
 func (w Writer) canWaitUntil(until time.Time) bool {
 	return !until.IsZero() && w.runUntil(until) <= longestAdvisedRun
 }
@@ -98,8 +99,8 @@ func lengthOption(length time.Duration) []string {
 	return []string{"--for", strconv.Itoa(int(length.Seconds())) + "s"}
 }
 
-// withNextVerdict sets the step's command to dlock why KEY. If the lock is due to become a problem soon (c.Due), the
-// command gets a --for that is long enough to see that happen.
+// withNextVerdict sets the step's command to dlock why KEY. c.Due is when the lock will count as a problem if nothing
+// changes. If that is soon, the command gets a --for that is long enough to see it happen.
 func (w Writer) withNextVerdict(c Case, step Step) Step {
 	step.Commands = w.Why(c.Lock.ID.Key)
 	if w.canWaitUntil(c.Due) {
@@ -109,8 +110,8 @@ func (w Writer) withNextVerdict(c Case, step Step) Step {
 	return step
 }
 
-// steps returns what the user can do about the lock. In a list of several locks, the step may only be to run dlock why
-// for this one.
+// steps returns what the user can do about the lock. If the answer lists several locks, the only step may be to run
+// dlock why with this lock's key.
 func (c explainedLock) steps() []Step {
 	switch {
 	case c.isUnreported(): // the verdict already quotes the server's reason
@@ -209,7 +210,7 @@ func (c explainedLock) summaryAdvice() text.Safe {
 		return "Several locks of its group look like this, so check each before a release."
 	case c.isStuck():
 		return onlyIf(c.Lock.OnRedis(), c.doubtAboutHolder())
-	case c.Status.Name == inspect.StatusSplit: // the finding's advice is a release, without the key
+	case c.Status.Name == inspect.StatusSplit: // the finding advises a release, but does not name the key
 		return c.splitSummary()
 	}
 	return c.causeAdvice()
@@ -224,8 +225,8 @@ func (c explainedLock) causeAdvice() text.Safe {
 	return words.Prose(f.Advice)
 }
 
-// withBugFix appends a step that advises fixing the application's code, if the lock's clients also have a
-// [Case.harmfulBug].
+// withBugFix appends a step that advises fixing the application's code, if a finding shows a harmful bug in how the
+// clients use the lock.
 func (c explainedLock) withBugFix(steps []Step) []Step {
 	bug := c.harmfulBug()
 	if bug == nil {
@@ -290,7 +291,7 @@ func (c explainedLock) withoutAlarm() []Step {
 			" If clients wait for it, change the code that sets it to delete it or to use a shorter TTL."
 		const short = "If clients wait for it, change the code to delete it or to use a shorter TTL"
 		return []Step{{Kind: StepFix, Advice: advice, Short: short, Background: namedLikeData}}
-	case isData: // only [explainedLock.withStored] offers to remove data
+	case isData: // no step here; [explainedLock.withStored] may add one that removes the data
 		return nil
 	case c.mayOverlap():
 		return c.overlapSteps()
@@ -319,7 +320,7 @@ func (c explainedLock) withoutAlarm() []Step {
 	return c.withReleaseQuestion(c.whileHeld())
 }
 
-// whileHeld has the steps for a hold that lasts, and is no problem.
+// whileHeld returns the steps for a lock that stays held but raises no alarm: when to wait, and how to end the hold.
 func (c explainedLock) whileHeld() (steps []Step) {
 	if c.hasNormalAge() {
 		steps = append(steps, Step{Kind: StepWait, Advice: letItFinish})
@@ -349,7 +350,8 @@ func (c Case) changesHands() bool {
 	return c.Age.Under(inspect.LongWait, c.at) && c.Holder.Renewal != inspect.RenewalStopped
 }
 
-// wasJustUnblocked reports whether the lock's waiters may have queued behind a hold that has since ended.
+// wasJustUnblocked reports whether an alarm about a hold that blocked clients has ended on this lock within the last
+// minute. The lock's present waiters may then just be the backlog from that hold.
 func (c Case) wasJustUnblocked() bool {
 	const drainTime = time.Minute
 	return slices.ContainsFunc(c.Lock.History, func(e inspect.Event) bool {

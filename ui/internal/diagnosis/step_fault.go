@@ -30,12 +30,12 @@ func (c explainedLock) fixFault() []Step {
 	case inspect.StatusLost, inspect.StatusTwoHolders:
 		const check = "Check if the holder is still running, and stop it: other clients can now acquire the lock."
 		step.Kind = StepCheck
-		step.Advice = cmp.Or(step.Advice, check) // older recordings have no finding for a loss
+		step.Advice = cmp.Or(step.Advice, check) // a recording by an older dlock may lack the finding with the advice
 	}
 	if !c.Lock.OnRedis() {
 		return []Step{step}
 	}
-	if c.Status.Name == inspect.StatusConvoy { // its clients still queue for this key
+	if c.Status.Name == inspect.StatusConvoy { // the queue still exists, so trace this key and not its whole group
 		return []Step{step, c.follow("", "To follow its clients:", "1m")}
 	}
 	return []Step{step, c.followGroup("", "To follow its clients:", "1m")}
@@ -70,7 +70,8 @@ func (c explainedLock) endUnknown(fix Step) []Step {
 	return []Step{fix}
 }
 
-// fixCause is the advice of the finding behind the lock's problem.
+// fixCause is the step that advises how to remove the cause of the lock's problem. Its text normally comes from the
+// finding that explains the problem.
 func (c explainedLock) fixCause() Step {
 	if c.queuesBehindExpiries() {
 		return askForRelease()
@@ -90,8 +91,8 @@ func (c Case) overdueAge() time.Duration {
 }
 
 // endLeak returns the steps for a leak, usually one dlock release for all overdue locks of the group. That command gets
-// --watch, to measure the ages itself: most are only estimates, and this run's reads have reset the idle times that
-// could have proven them.
+// --watch, so that it measures how long each lock stays held. It could not prove the ages otherwise: most are only
+// estimates, and this run's reads have reset the keys' idle times in Redis.
 func (c explainedLock) endLeak() []Step {
 	group := groupOf(c.Snapshot, c.Lock)
 	glob := mute.GlobOf(group)
@@ -134,7 +135,7 @@ func (c explainedLock) endLeakOfPossibleData(glob string) []Step {
 	const check = "Make sure in the code that these keys are locks, not data, and that their holders are gone."
 	var which text.Safe = "one of them"
 	switch {
-	case c.Named: // the user checks the holder of the chosen lock, and of no other
+	case c.Named: // release only the named lock, since the user will check only that lock's holder
 		if c.asked != nil && c.asked.Status.Name == inspect.StatusLeaked {
 			c.Case = *c.asked
 		}
@@ -197,8 +198,8 @@ func (c explainedLock) endPartial() Step {
 
 const checkSplitHolders = "Check that none of its holders is running."
 
-// splitSummary is the advice of [explainedLock.endSplit] for a list of problems. The list does not print the release
-// command, so the notes about that command are left out.
+// splitSummary is the advice on a lock whose nodes store different tokens, for a list of problems. Such a list does not
+// print the release command, so the advice omits the notes that [explainedLock.endSplit] has about that command.
 func (c explainedLock) splitSummary() text.Safe {
 	step := c.endSplit()
 	if step.Kind == StepRelease {
@@ -242,7 +243,8 @@ func (c explainedLock) endSplit() Step {
 	}
 }
 
-// withoutRelease says why dlock has no release for a Redis lock, and what ends it instead.
+// withoutRelease is the step for a Redis lock for which dlock can offer no release command. It says why not, and how
+// else the lock ends, such as by its TTL. check is the advice to check the holder, with which the step begins.
 func (c explainedLock) withoutRelease(check text.Safe, releases cmdline.Releases) Step {
 	kind := StepWait
 	end := c.untilExpiry()
@@ -263,7 +265,7 @@ func (c explainedLock) withoutRelease(check text.Safe, releases cmdline.Releases
 	return Step{Kind: kind, Advice: advice, Short: short, Background: advice}
 }
 
-// untilExpiry is "" for a lock that is not known to expire.
+// untilExpiry is a sentence on how soon the lock expires unless it is renewed, or "" if it is not known to expire.
 func (c explainedLock) untilExpiry() text.Safe {
 	left, expires := c.Lock.Ends().Remaining(c.now)
 	return onlyIf(expires, "Unless it is renewed, it expires in "+text.Brief(left)+".")

@@ -18,7 +18,8 @@ import (
 
 const releaseDoesNotStop = "A release would not stop it."
 
-// endHold says how to check the holder, and gives the release unless the holder is seen to be alive.
+// endHold returns the steps that end a hold: how to check its holder, and then the release command. It omits the
+// release if the holder is seen to be working.
 func (c explainedLock) endHold() []Step {
 	isWorking := c.Holder.Alive() && !c.Holder.Idle
 	switch {
@@ -121,11 +122,12 @@ func (c explainedLock) stopSession() []Step {
 	return []Step{c.stopIfStuck()}
 }
 
-// endSession is the step for a lock outside Redis whose holder is not seen to work.
+// endSession is the step for a lock outside Redis whose holder shows no sign of activity. It advises checking the
+// holder, and gives a release command if there is one.
 func (c explainedLock) endSession() Step {
 	l := c.Lock
 	advice := c.causeAdvice()
-	if len(l.Holders()) != 1 { // the finding's advice may name the holder that matters
+	if len(l.Holders()) != 1 { // prefer the finding's advice, which may say which holder to check
 		return Step{
 			Kind:   StepCheck,
 			Advice: cmp.Or(advice, "Check that its holders are making progress, and stop those that are not."),
@@ -190,9 +192,9 @@ func (c explainedLock) release() []Step {
 	}}
 }
 
-// withRenewalTrace returns the step check, which asks the user to check the holder. If the holder is unidentified and
-// this run was too short to trace a renewal, it first suggests a longer run, since a traced renewal reveals the
-// holder's address.
+// withRenewalTrace normally returns just its argument, a step that asks the user to check the holder. If the holder is
+// unidentified and this run was too short to trace a renewal, it puts a step for a longer run first, since a traced
+// renewal reveals the holder's address.
 func (c explainedLock) withRenewalTrace(check Step) []Step {
 	const margin = 5 * time.Second
 	client := c.client()

@@ -40,7 +40,8 @@ func (w Writer) whenDue(due time.Time) text.Safe {
 	return "once a single run has watched it for " + since(cmp.Or(w.Run.Began, w.Snapshot.At))
 }
 
-// awaitsFirstRenewal reports whether a suspect may be a leader's lock, and a renewal would show that.
+// awaitsFirstRenewal reports whether it is still too early to have seen a suspect's first renewal, which would come
+// before the lock expires. Such a lock may be a healthy leader's, and waiting for the renewal would show that.
 func (c Case) awaitsFirstRenewal() bool {
 	l := c.Lock
 	isKnown := c.Usual.Known || c.Standing == inspect.Lapsed

@@ -143,7 +143,7 @@ func WhyUnread(t lockrows.Table) text.Safe {
 	return ""
 }
 
-// RowsSentence counts the rows that stayed held. There must be some.
+// RowsSentence says how many rows of lock tables stayed held, and for how long. Call it only if at least one did.
 func (s *Survey) RowsSentence() text.Safe {
 	rows := s.Rows.Suspects()
 	return words.Plural(len(rows), "row", "rows") + " stayed held for " + text.Brief(shortestWatch(rows)) + "."
@@ -158,10 +158,11 @@ type RowList struct {
 	Step    Step
 }
 
-// RowLine describes a row. Acquired and Expires are relative if the time has a zone, and else as stored.
+// RowLine describes a row of a lock table. Acquired and Expires are given relative to now if the stored time has a time
+// zone. Otherwise they show the stored time unchanged.
 type RowLine struct{ Key, Holder, Acquired, Expires text.Safe }
 
-// RowList lists the oldest and newest rows of each table. There must be some.
+// RowList lists the oldest and newest of the rows that stayed held, for each table. Call it only if at least one did.
 func (s *Survey) RowList(w Writer) RowList {
 	const mostLines, fewestOfEach = 20, 3
 	all := s.Rows.Suspects()

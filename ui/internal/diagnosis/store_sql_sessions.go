@@ -49,8 +49,8 @@ func (c Case) isTransaction() bool { return standsForTransaction(c.Lock) && !c.D
 
 const transactionHolds = "It keeps its row locks, and blocks an ALTER of any table that it has used"
 
-// heldByOldTransaction is the verdict on a lock of a long, busy transaction that is no problem. In the sentence it
-// follows the lock's key.
+// heldByOldTransaction is the verdict on an SQL lock that raises no alarm, and whose transaction is old but still busy.
+// It is printed after the lock's key.
 func (c Case) heldByOldTransaction() text.Safe {
 	switch {
 	case c.isTransaction():
@@ -61,8 +61,8 @@ func (c Case) heldByOldTransaction() text.Safe {
 	return "is held by a long-running transaction"
 }
 
-// heldWhileIdle is the verdict on a lock of an idle session that is no problem. In the sentence it follows the lock's
-// key.
+// heldWhileIdle is the verdict on an SQL lock that raises no alarm, and whose session is idle. It is printed after the
+// lock's key.
 func (c Case) heldWhileIdle() text.Safe {
 	switch {
 	case c.isTransaction():
@@ -116,7 +116,8 @@ func sessionOf(l *inspect.Lock) string {
 	return session
 }
 
-// dropExplainedTransactions keeps the transaction behind a problem from being listed again as a suspect.
+// dropExplainedTransactions removes an open transaction from the suspects if its session holds a lock that is already
+// among the problems. The answer would otherwise report the same session twice.
 func (s *Survey) dropExplainedTransactions() {
 	s.Suspects = slices.DeleteFunc(s.Suspects, func(c *Case) bool {
 		hasSameHolder := func(p *Case) bool {

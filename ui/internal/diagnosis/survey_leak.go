@@ -11,8 +11,8 @@ import (
 	"dlock/ui/internal/words"
 )
 
-// leak is the holds of one group that do not end. A survey reports them as one problem, even if some have an alarm of
-// their own because clients want them.
+// leak describes the locks of one group that were acquired and never released. A survey reports them together as one
+// problem, even if some of them also raise their own alarm because clients wait for them.
 type leak struct {
 	group          string
 	size           int
@@ -93,7 +93,7 @@ func (s *Survey) joinLeaks(assess func(*inspect.Lock) inspect.Assessment) {
 	s.Suspects = slices.DeleteFunc(s.Suspects, func(c *Case) bool { return s.leakOf(*c) != nil })
 }
 
-// leakOf returns the leak that counts a lock, or nil.
+// leakOf returns the leak that c's lock is part of, or nil.
 func (s *Survey) leakOf(c Case) *leak {
 	if !c.mayBeLeaked() {
 		return nil
@@ -105,7 +105,7 @@ func (s *Survey) leakOf(c Case) *leak {
 // represents the leak in an answer.
 func (c Case) FollowsLeak() bool { return c.leak != nil && c.Status.Name != inspect.StatusLeak }
 
-// LeakGroup returns the pattern of the leak that counts the lock, or "".
+// LeakGroup returns the key pattern of the leak that the lock is part of, or "" if the lock is in no leak.
 func (c Case) LeakGroup() string {
 	if c.leak == nil {
 		return ""
@@ -121,7 +121,8 @@ func (c Case) LeakSize() int {
 	return c.leak.size
 }
 
-// RankedAs returns the case that decides this one's place in a list: the worst lock of its leak, or else itself.
+// RankedAs returns the case to compare in place of c when a list is sorted. That is the most harmful lock of c's leak,
+// or c itself if c is in no leak.
 func (c Case) RankedAs() Case {
 	if c.leak == nil {
 		return c
@@ -129,8 +130,8 @@ func (c Case) RankedAs() Case {
 	return c.leak.worst
 }
 
-// leakEvidence is the evidence about a whole leak. It omits the text of the leak's finding, whose count would be lower
-// than the verdict's: the finding does not count the leaked locks that clients want.
+// leakEvidence is the evidence about a whole leak. It does not quote the leak's finding, since the two numbers of locks
+// could disagree: the verdict includes the leaked locks that clients wait for, and the finding does not.
 func (c explainedLock) leakEvidence() []Fact {
 	k := c.leak
 	var waiting, rate, lastRelease text.Safe
@@ -159,8 +160,8 @@ func (c explainedLock) leakEvidence() []Fact {
 }
 
 // CountInLeaks takes locks that were left out of the survey's snapshot, and adds the leaked ones to their groups'
-// leaks. There may be very many, so a lock that has the status LEAKED and is neither the leak's oldest nor its newest
-// is only counted, and not assessed.
+// leaks. There may be very many. To save time, a lock with the status LEAKED only increases the leak's counts and is
+// not assessed, unless it would become the leak's oldest or newest hold.
 func (s *Survey) CountInLeaks(omitted []*inspect.Lock) {
 	if len(s.leaks) == 0 {
 		return
@@ -182,7 +183,7 @@ func (s *Survey) CountInLeaks(omitted []*inspect.Lock) {
 	}
 }
 
-// spans reports whether a hold that began at this time is neither the leak's oldest nor its newest.
+// spans reports whether since lies between the starts of the leak's oldest and newest holds, inclusive.
 func (k *leak) spans(since time.Time) bool {
 	return !since.Before(k.oldest.Age.Since()) && !since.After(k.newest.Age.Since())
 }
