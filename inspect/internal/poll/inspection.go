@@ -30,11 +30,11 @@ type inspection struct {
 	purpose     purpose
 	match       []string
 	followed    []string       // globs of the lock groups found outside match; replaced, never modified
-	narrowed    bool           // match has lost a glob, so the table may have keys that no longer match
+	narrowed    bool           // a glob was removed from match, so some known keys may no longer match
 	history     *judge.History // guarded by the table's mutex
 	leaders     *judge.LeaderCheck
 	tooManyKeys bool // a server has more keys than Config.LookMost
-	rechecks    int  // counts the pauses that recheck has made
+	rechecks    int  // how often recheck has paused before rereading keys on which the nodes disagree
 	replies     chan reply
 	shown       []*judge.Lock // the locks of the last snapshot
 	nodeLocks   nodeLocks
@@ -75,13 +75,13 @@ type job struct {
 	rotated                 []*knownKey          // further keys to read, whose turn in the rotation has come
 	forceRead               func(*knownKey) bool // selects keys whose value is read even if it seems unchanged; nil is none
 	companionsDue           func(*knownKey) bool // selects keys whose companions are read; nil is all
-	inBackground, isSettled func(*knownKey) bool // see [store.Question]; both are nil for none
+	inBackground, isSettled func(*knownKey) bool // select keys no user sees, and keys only a write can change; may be nil
 	budget                  float64              // the share of the server's time that is left for the scan
 	find                    *store.Find          // the scan's budget and limit; nil for no scan
-	presumedNames           []string             // are read as if the scan had found them
-	feed                    store.Feed           // if not nil, is read instead of the server
+	presumedNames           []string             // key names to read as if the scan had found them
+	feed                    store.Feed           // if not nil, the job reads from feed instead of the server
 	betweenPolls            bool                 // runs between two polls, and does not count towards their cost
-	facts, plain, retry     bool                 // see Facts, Plain and Retry of [store.Request]
+	facts, plain, retry     bool                 // also read the facts; read only TTLs and values; retry rejected commands
 }
 
 func everyKey(*knownKey) bool { return true }
@@ -91,10 +91,11 @@ type reply struct {
 	store.Report
 	from         *member
 	betweenPolls bool
-	slots        *slotCheck // nil unless the job has completed the scan of a cluster shard
+	slots        *slotCheck // which hash slots have moved away; nil unless the job has completed a shard's scan
 }
 
-// startPoll launches the scheduler's job, amended by amend, on each member that is ready.
+// startPoll gets a job for each member from the scheduler, lets amend change it, and launches it. It skips a member
+// that is busy, or that has failed and whose time for a retry has not come.
 func (in *inspection) startPoll(ctx context.Context, amend func(*member, *job)) {
 	now := in.inspector.now()
 	for n, j := range in.scheduler.next(now) {

@@ -35,9 +35,9 @@ type Inspector struct {
 	now        func() time.Time
 	slept      func(from, to time.Time) time.Duration
 	seq        atomic.Uint64
-	all        atomic.Bool                // see SetAll
-	hasScreen  atomic.Bool                // SetVisible was called
-	live       atomic.Pointer[inspection] // of the running Watch
+	all        atomic.Bool                // scan the keys outside Config.Match too; the current Config.All
+	hasScreen  atomic.Bool                // a screen shows the locks: SetVisible has been called
+	live       atomic.Pointer[inspection] // the inspection of the running Watch, or nil
 	throttle   throttle
 	guards     guards
 	hung       hungServers
@@ -166,7 +166,8 @@ func (i *Inspector) Get(ctx context.Context, keys ...string) (judge.Snapshot, er
 	return i.get(ctx, keys, i.config.MaskNamed)
 }
 
-// get implements Get. found says that the keys come from a scan, so values are masked.
+// get implements Get. With found, a value that may be a secret is replaced with its hash, as for a key that a scan has
+// found.
 func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.Snapshot, error) {
 	i.deployment.LookUp(ctx, nil)
 	wanted := slices.Compact(slices.Sorted(slices.Values(keys)))
@@ -218,7 +219,8 @@ func (i *Inspector) SetInterval(d time.Duration) {
 	store.Signal(i.changed)
 }
 
-// SetAll changes Config.All, for a running Watch too.
+// SetAll sets whether scans also cover the keys outside Config.Match, as Config.All does. It affects a running Watch
+// too.
 func (i *Inspector) SetAll(all bool) {
 	i.all.Store(all)
 	store.Signal(i.nudge)
@@ -255,9 +257,9 @@ func (in *inspection) failure(ctx context.Context) error {
 	return fmt.Errorf("%w: %s", ErrNoNode, strings.Join(reasons, "; "))
 }
 
-// Scripting reports the reachable nodes of t on which the user may not run scripts, and so cannot acquire
-// locks. Polls do not check this: a read-only user needs no scripts, and each denial appears in the
-// server's log. It runs no script and writes nothing.
+// Scripting reports the reachable nodes of t on which the Redis user may not run scripts, and so cannot acquire locks.
+// Scripting itself runs no script and writes nothing. Polls do not check this permission: a read-only user needs no
+// scripts, and each denial appears in the server's log.
 func (i *Inspector) Scripting(ctx context.Context, t judge.Target) []judge.NodeFinding {
 	found := make([]evidence.Scripting, len(t.Nodes))
 	var asked sync.WaitGroup

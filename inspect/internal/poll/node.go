@@ -29,10 +29,10 @@ type member struct {
 	pace           pace
 	inbox          map[*knownKey]evidence.Sample // samples from a concurrent Get, not yet in the table
 	fresh          bool                          // the user has requested a refresh, so the next poll reads all values
-	notices        store.Notices                 // nil without a subscription
+	notices        store.Notices                 // its keyspace notifications; nil without a subscription
 	unlisten       context.CancelFunc
-	backlog        backlog // only [watchScheduler] reads it
-	checkedPasses  int     // see [watchScheduler.wakeRecords]
+	backlog        backlog // keys that it has missed while busy or down; only for [watchScheduler]
+	checkedPasses  int     // scanned.Passes when wakeRecords last looked for keys that a pass has not found
 
 	late    bool          // a Watch has stopped waiting for its job
 	jobTime time.Duration // how long the slowest of its recent jobs took
@@ -60,7 +60,8 @@ type member struct {
 	run      evidence.Facts // the last facts that had a run ID
 	restart  restart
 	survival survival
-	// lost is the longest remaining TTL of its locks at its last restart, unknown before a restart.
+	// lost is set when the server restarts: it is the longest TTL that was left on any of the server's locks at that
+	// time. If the restart has wiped the locks, their holders may go on working for that long.
 	lost    evidence.Maybe[time.Duration]
 	earlier judge.EarlierLocks
 	// moved is the address of the old server that this member has replaced in a failover, or "". was is the last state
@@ -69,7 +70,8 @@ type member struct {
 	was   judge.NodeState
 }
 
-// answers reports whether the node's last replies are current.
+// answers reports whether the node is serving reads: it is up, is a replica, or has denied some command although its
+// last request succeeded.
 func (m *member) answers() bool {
 	switch m.status.State {
 	case judge.NodeUp, judge.NodeReplica:
@@ -82,7 +84,8 @@ func (m *member) answers() bool {
 	}
 }
 
-// waits reports whether a node is busy or backing off.
+// waits reports whether a node cannot take a job now: it is busy, or it has failed and its time for a retry has not
+// come.
 func (m *member) waits(now time.Time) bool {
 	return m.busy || m.failures > 0 && now.Before(m.status.NextTry)
 }
@@ -113,8 +116,9 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 		in.history.Notified(st.Name, m.notices.Endings())
 	}
 	if in.purpose == forGet {
-		// A Get needs no scan, and a shard redirects reads to the right server. So nothing is missed even if only one
-		// shard of a cluster is configured.
+		// Partial says why the node may lack keys. For a Get, being only one shard of a cluster is no such reason, even
+		// if the other shards are not configured: a Get does not scan, and the shard redirects each read to the key's
+		// owner.
 		st.Partial = f.Partial(evidence.Cluster)
 	}
 	st.ClockOffset = evidence.Maybe[time.Duration]{}

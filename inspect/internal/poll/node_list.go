@@ -47,7 +47,8 @@ func (w *watch) followServers(ctx context.Context) {
 	w.adopt(d.Layout())
 }
 
-// adopt replaces the members with those of a layout.
+// adopt makes the list of members match the servers of l. A server that was already in the list keeps its member, and
+// so its state.
 func (in *inspection) adopt(l *store.Layout) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -109,7 +110,7 @@ func (m *member) replace(before *member) {
 	m.survival = survival{resumed: m.status.Since, before: before.run}
 }
 
-// at returns the member of a server, or nil.
+// at returns the member whose server is s, or nil if there is none.
 func (r *memberList) at(s store.Server) *member {
 	for _, m := range r.members {
 		if m.server == s {

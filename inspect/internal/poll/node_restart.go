@@ -18,7 +18,7 @@ func (in *inspection) detectRestart(m *member, now time.Time) {
 	known := m.run.RunID != ""
 	same := m.run.RunID == f.RunID || f.IsSiblingOf(&m.run)
 	switch {
-	case m.moved != "": // [member.replace] has already set m.survival
+	case m.moved != "": // a failover, for which [member.replace] has already set m.survival
 	case wasDown:
 		m.survival = survival{resumed: m.launched, before: m.run}
 	case known && !same && f.RunID != "":
@@ -64,7 +64,7 @@ func (in *inspection) compareAfterFailover(m *member) {
 		return
 	}
 	m.failedOver = m.facts.Replaced
-	if len(in.known) > maxKeysEachPoll { // the rotation reaches the others within its budget
+	if len(in.known) > maxKeysEachPoll { // too many: mark only the visible keys; the rotation reads the rest
 		in.onScreen(in.mark)
 		return
 	}
@@ -116,8 +116,8 @@ func (w earlierLock) storedIn(one evidence.Sample) bool {
 	return one.Presence == evidence.Present && one.Reading.Equal(w.before.Reading)
 }
 
-// restartOf picks some of the locks that a member had before its restart. It must run before any reply of the
-// restarted server is stored.
+// restartOf begins to track a member's restart. It notes up to maxEarlierLocks unexpired locks that the member had
+// before, to see later whether they have survived. It must run before any reply of the restarted server is stored.
 func (t *table) restartOf(m *member, now time.Time) restart {
 	r := restart{at: now, aofSize: m.run.AOFSize}
 	for _, k := range t.known {
@@ -152,7 +152,7 @@ func (r *restart) lostLocks(f *evidence.Facts) bool {
 	if noneSurvived && !r.proven {
 		r.proven = r.steadyMissing
 		if r.aofSize.Known && f.AOFSize.Known {
-			r.proven = f.AOFSize.Value <= r.aofSize.Value // releases would have made the file longer
+			r.proven = f.AOFSize.Value <= r.aofSize.Value // had clients released the locks, the file would have grown
 		}
 	}
 	return r.proven

@@ -164,13 +164,16 @@ func (m *member) isStalled(now time.Time) bool {
 	return now.Sub(m.launched) > max(m.server.Describe().Timeout, m.expectedJobTime())
 }
 
-// isReplying reports whether a voter's next sample can be expected.
+// isReplying reports whether a member is likely to deliver new samples that count as votes. It must be serving reads or
+// on its first request, must not be another member's replica, and must not have been silent for longer than its
+// timeout.
 func (m *member) isReplying(now time.Time) bool {
 	isConnecting := m.status.State == judge.NodePending && m.busy
 	return (m.answers() || isConnecting) && m.master == "" && !m.isStalled(now)
 }
 
-// stallHidesLocks reports whether the members that still reply are too few to show all locks.
+// stallHidesLocks reports whether locks may be missing from the list, given that some member has stopped replying. That
+// is always so in a cluster, where no other shard has its keys, and otherwise if fewer than a quorum still reply.
 func (in *inspection) stallHidesLocks(now time.Time) bool {
 	replying := 0
 	for _, m := range in.members {

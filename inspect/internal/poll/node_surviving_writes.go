@@ -40,10 +40,12 @@ func (s *survival) compare(before, after *evidence.Sample) {
 	}
 }
 
-// keptThrough is the time up to which the server with these facts has all writes, zero if that is unknown.
+// keptThrough returns a time such that all earlier writes have survived the outage, or zero if no such time is known. f
+// are the server's facts after the outage.
 func (s *survival) keptThrough(f *evidence.Facts) time.Time {
 	old := &s.before
-	// A promoted replica has its own append-only file, whose size shows nothing about its lag.
+	// The size of the append-only file counts only if the same server has restarted. A promoted replica has a file of
+	// its own, whose size does not show whether the replica had received all writes.
 	restarted := f.Restarted.After(old.At) && !f.Promoted
 	aofKeptSize := old.AOFSize.Known && f.AOFSize.Known && f.AOFSize.Value >= old.AOFSize.Value
 	aofLoaded := restarted && s.survivor && aofKeptSize
@@ -51,8 +53,9 @@ func (s *survival) keptThrough(f *evidence.Facts) time.Time {
 	if aofLoaded || wasItsReplica {
 		return s.resumed
 	}
-	// A poll reads the replication offset after its keys, so the offset covers all locks of that poll. Those locks
-	// carry the slightly later time of their classification, which adding MinInterval covers.
+	// A poll reads the replication offset after its keys, so a server that has reached that offset has all locks of
+	// that poll. But those locks are dated by their classification, slightly later than old.At. Adding MinInterval
+	// moves the result past that date, so that they count as kept.
 	read := old.At.Add(MinInterval)
 	if hasReplicated(f, old) && read.After(s.newest) {
 		return read
@@ -60,7 +63,8 @@ func (s *survival) keptThrough(f *evidence.Facts) time.Time {
 	return s.newest
 }
 
-// hasReplicated reports whether a server has all writes that the old one had when its facts were read.
+// hasReplicated reports whether the server with the facts f has received all writes that the old primary had when the
+// facts old were read.
 func hasReplicated(f, old *evidence.Facts) bool {
 	if old.ReplID == "" || !old.ReplOffset.Known {
 		return false

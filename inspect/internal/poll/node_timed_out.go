@@ -49,7 +49,7 @@ func (i *Inspector) isHung(name string) bool {
 	return found && i.now().Sub(at) < hungFor
 }
 
-// markHung makes a Get wait only briefly for the servers that have timed out.
+// markHung marks the members whose last request has timed out, so that a Get waits only briefly for them.
 func (in *inspection) markHung() {
 	for _, m := range in.members {
 		m.knownUnreachable = m.knownUnreachable || in.inspector.isHung(m.status.Name)

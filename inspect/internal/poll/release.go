@@ -79,7 +79,8 @@ func (i *Inspector) readQueues(ctx context.Context, p judge.Plan, e *judge.Execu
 	return queues
 }
 
-// release sends the steps of a plan. If sent is false, the result is final.
+// release sends the steps of a plan. sent is false if it has stopped early, as in a dry run; e then has the final
+// result, and the key need not be read back.
 func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *judge.Execution, sent bool) {
 	errs := make([]error, len(p.Steps))
 	e, sent = i.checkAndSend(ctx, p, dryRun, errs)
@@ -123,7 +124,8 @@ func (i *Inspector) checkAndSend(
 	failingOver := false
 	planned := p
 	if p.ComparesHold() && !dryRun {
-		// The script cannot see all signs of a new hold, such as a shorter TTL or what a Watch has recorded.
+		// Check that the lock has not been acquired again since the plan was made. The release script cannot see all
+		// signs of that, such as a shorter TTL or a change that a Watch has recorded.
 		reread = i.reread(ctx, p)
 	}
 	if reread != nil {
@@ -195,7 +197,7 @@ func (i *Inspector) routed(p judge.Plan) judge.Plan {
 	return p
 }
 
-// addressOf is "" for a server that was not found.
+// addressOf returns a server's address, or "" if server is nil or only a placeholder for a server that was not found.
 func addressOf(server store.Server) string {
 	if server == nil || server.Describe().Missing {
 		return ""
@@ -224,7 +226,8 @@ func sendAction(ctx context.Context, server store.Server, a evidence.Action) (di
 	return server.Release(ctx, a)
 }
 
-// readBack reads each step's key once.
+// readBack reads each step's key once after the release, and records in e what the node now has. It also records a
+// failover that has happened since the step was sent.
 func (i *Inspector) readBack(ctx context.Context, e *judge.Execution) {
 	reads := make([]pendingRead, len(e.Plan.Steps))
 	failingOver := i.lookUp(ctx)

@@ -90,7 +90,8 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	return g
 }
 
-// watchKeys opens at most room connections to each server, and records the keys' states in g.
+// watchKeys has the servers watch keys for writes, with at most room connections to each server. It records in g, for
+// each key and node, whether the watch has started.
 func (i *Inspector) watchKeys(
 	ctx context.Context, layout *store.Layout, keys []string, room int, g *judge.Guard,
 ) (watches guardWatches) {
@@ -137,8 +138,8 @@ func (gs *guards) listToQuery(g *judge.Guard) *watchedList {
 	return watches.list
 }
 
-// watchLimit returns the servers' limit for [judge.Guard.MaxConnections], 0 for none. inBatches says that one
-// connection can watch several keys.
+// watchLimit returns the lowest limit that any server sets on the connections that watch keys, or 0 if none sets a
+// limit; this is [judge.Guard.MaxConnections]. inBatches says that one connection can watch several keys.
 func watchLimit(layout *store.Layout) (connections int, inBatches bool) {
 	for _, server := range layout.Servers {
 		watcher, can := server.(store.KeyWatcher)
@@ -157,7 +158,8 @@ func stores(layout *store.Layout, server int, key string) bool {
 	return !layout.Sharded() || layout.Owner(key) == server
 }
 
-// watchEach opens a connection for each key and server, and records their states in g.
+// watchEach watches each key on a connection of its own to each server that stores the key. It records in g whether
+// each watch has started.
 func (i *Inspector) watchEach(
 	ctx context.Context, layout *store.Layout, keys []string, g *judge.Guard,
 ) map[judge.NodeKey]keyWatch {
@@ -192,7 +194,7 @@ func (i *Inspector) watchEach(
 	return watches
 }
 
-// stateRecorder returns a function that records the state of a key on one node in g, under mu.
+// stateRecorder returns a function that records in g whether node watches a key. The function locks mu to do so.
 func stateRecorder(g *judge.Guard, mu *sync.Mutex, node string) stateReport {
 	return func(key string, state judge.WatchState) {
 		mu.Lock()
@@ -235,8 +237,8 @@ func (gs *guards) of(g *judge.Guard) guardWatches {
 	return watches
 }
 
-// begunWatch is the state of one step's watch just before the step is sent. The zero value is for a step without a
-// watch.
+// begunWatch is the watch on one step's key, as found just before the step is sent. lost says that the watch has broken
+// or never started, so a write may have gone unnoticed. The zero value is for a step without a watch.
 type begunWatch struct {
 	watch store.KeyWatch
 	lost  bool
@@ -300,7 +302,8 @@ var errWatchedNodeDown = &evidence.Failure{
 	Unsent: true,
 }
 
-// sendWatched records the step's outcome, and returns the error of its last request.
+// sendWatched sends a step on the connection that watches its key, so that the server refuses the release if the key
+// was written. It records the step's outcome in e, and returns the error of its last request.
 func (i *Inspector) sendWatched(
 	ctx context.Context, e *judge.Execution, step int, server store.Server, w store.KeyWatch,
 ) error {

@@ -69,8 +69,8 @@ func (gs *guards) setShare(node string, share int) {
 	gs.shares[node] = share
 }
 
-// withinShares lowers a limit on connections, which is 0 for none, to the smallest number that a full node allows; see
-// guards.shares.
+// withinShares returns limit, a number of connections, or less if a node has run out of connections and the guards may
+// keep only fewer to that node. A limit of 0 means no limit.
 func (gs *guards) withinShares(limit int) int {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
@@ -140,8 +140,8 @@ func (l *watchedList) getsReply(ctx context.Context, node string) bool {
 	return isWatched
 }
 
-// giveBack frees connections on a full node: it closes up to most of the batches that the node watches, and returns how
-// many. The keys of those batches then count as not watched.
+// giveBack frees connections on a node that has none left. It closes batches that the node watches, no more than the
+// argument most, and returns how many it has closed. The keys of those batches then count as not watched.
 func (l *watchedList) giveBack(node string, most int) (closed int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -16,7 +16,8 @@ import (
 // is checked again just before its own keys are released. A lock is then unwatched only while its batch is being
 // sent.
 
-// beforeFirstRound is the round of a check that precedes any confirmation.
+// beforeFirstRound is the round number for a check for writes that runs before the user has confirmed the release. Each
+// confirmation begins a new round, numbered from 0.
 const beforeFirstRound = -1
 
 // watchedList is the state of a guard of several keys.
@@ -40,7 +41,7 @@ type watchedBatch struct {
 	// alone says that the batch is a single key with its own connections.
 	alone   bool
 	written bool
-	// isGivenBack says that its connections were closed to make room on a server.
+	// isGivenBack says that the batch's connections were closed because a server had run out of connections.
 	isGivenBack bool
 	// admitted is nil until the batch is checked for the last time, just before its keys are released. Later checks
 	// would only see dlock's own writes. admitted is then set to a copy of watchedList.addrs: the nodes that have
@@ -80,8 +81,9 @@ func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
 	return l
 }
 
-// watchList opens up to [MaxGuarded] connections to each server, or more for a server that needs one for each hash
-// slot, but never more than there is room for. It records the keys' states in g.
+// watchList splits keys into batches, and watches each batch on one connection to each server. There are up to
+// [MaxGuarded] batches, or more if a server needs one for each hash slot, but at most room of them are watched. It
+// records in g whether each key is watched.
 func (i *Inspector) watchList(ctx context.Context, layout *store.Layout, keys []string, room int, g *judge.Guard) *watchedList {
 	connections := min(MaxGuarded, room)
 	size := (len(keys) + connections - 1) / connections
@@ -146,12 +148,13 @@ func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.S
 	return nil
 }
 
-// holdsBack reports whether a plan has to wait for another confirmation, because another batch was written. That
-// batch may belong to the plan's own guard, or to a guard that is confirmed together with it.
+// holdsBack reports whether a plan has to wait until the user confirms again, because a client has written a key in
+// another batch. That batch may belong to the plan's own guard, or to a guard that the user confirms in the same
+// prompt.
 func (gs *guards) holdsBack(ctx context.Context, p judge.Plan) bool {
 	isStopped := false
 	for _, g := range p.Guard.Joined() {
-		if gs.of(g).list.isStopped(ctx, g) { // no early return, so that one prompt can name all changes
+		if gs.of(g).list.isStopped(ctx, g) { // go on, so that the next prompt can name the writes of all guards
 			isStopped = true
 		}
 	}
@@ -167,7 +170,8 @@ func (gs *guards) holdsBack(ctx context.Context, p judge.Plan) bool {
 	return isStopped && (b == nil || b.pending())
 }
 
-// isStopped reports whether a check in the round of g has found a write. The list may be nil.
+// isStopped reports whether a write to a key of the list was found since the user's latest confirmation of g. It
+// returns false for a nil list.
 func (l *watchedList) isStopped(ctx context.Context, g *judge.Guard) bool {
 	if l == nil {
 		return false
@@ -177,7 +181,8 @@ func (l *watchedList) isStopped(ctx context.Context, g *judge.Guard) bool {
 	return l.beginRound(ctx, g) < l.stopped
 }
 
-// beginRound returns the round of g. Its first call in a round checks the whole list.
+// beginRound returns the number of the user's latest confirmation of g, counted from 0. The first call after each
+// confirmation asks the servers whether any key that is still watched has been written.
 func (l *watchedList) beginRound(ctx context.Context, g *judge.Guard) int {
 	_, round := g.Round()
 	if round >= l.checked {
@@ -187,8 +192,8 @@ func (l *watchedList) beginRound(ctx context.Context, g *judge.Guard) int {
 	return round
 }
 
-// admit is called just before a plan is sent. It returns the change that stops it, or else the addresses of
-// the nodes that have watched its key until now.
+// admit is called just before a plan is sent. If a write to a watched key forbids the release, admit returns that as
+// change. Otherwise it returns, by node name, the addresses of the nodes that have watched the plan's key until now.
 func (l *watchedList) admit(ctx context.Context, p judge.Plan) (watchedAt map[string]string, change judge.Change) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -208,7 +213,8 @@ func (l *watchedList) admit(ctx context.Context, p judge.Plan) (watchedAt map[st
 	return b.admitted, judge.ChangeNone
 }
 
-// verdict returns the change, found by the checks so far, that stops a plan, or [judge.ChangeNone].
+// verdict returns why a plan must not be sent: a key of its own batch was written, or a write to another batch was
+// found since the user's latest confirmation ([judge.ChangeHeldBack]). It returns [judge.ChangeNone] if neither is so.
 func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
 	round := l.beginRound(ctx, p.Guard)
 	switch b := l.batchOf[p.ID.Key]; {
@@ -223,7 +229,8 @@ func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
 	return judge.ChangeNone
 }
 
-// changes checks the list before its first confirmation, and returns what all checks have found.
+// changes asks the servers for writes to the list's keys, before the user has confirmed their release. It returns the
+// keys that have or may have been written, by this or an earlier query, and the keys whose watch was lost.
 func (l *watchedList) changes(ctx context.Context, g *judge.Guard) map[string]judge.Change {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -260,9 +267,9 @@ func (l *watchedList) pendingOf(g *judge.Guard) (batches []*watchedBatch) {
 	return batches
 }
 
-// check queries the watches of batches. Each node gets one query at a time: a server runs queries one after another
-// anyway, so if many were sent at once, the last would time out. A node that has lost a watch is not queried again,
-// since it may be down.
+// check asks each node whether a key in batches has been written, and records the answers. Each node gets one query at
+// a time: a server runs queries one after another anyway, so if many were sent at once, the last would time out. A node
+// that has lost a watch is not queried again, since it may be down.
 func (l *watchedList) check(ctx context.Context, round int, batches []*watchedBatch) {
 	var results sync.Mutex
 	var checking sync.WaitGroup

@@ -23,7 +23,7 @@ const (
 // watchRequest is a connection that a guard needs to one server.
 type watchRequest struct {
 	keys []string
-	open func() error // keeps the watch if it succeeds
+	open func() error // starts the watch; on success it also stores the watch in the guard
 	err  error        // of the last call of open
 }
 
@@ -77,7 +77,7 @@ func openWatches(
 		longest = max(longest, len(r.keys))
 	}
 	accepted := false
-	var givenUp *judge.WatchState // once set, the state of all remaining requests
+	var givenUp *judge.WatchState // nil until the retries of a request fail; the remaining requests then get this state
 	for group := range slices.Chunk(requests, max(1, keysAtOnce/longest)) {
 		isTried := givenUp == nil
 		if isTried && openTogether(group) {

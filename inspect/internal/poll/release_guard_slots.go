@@ -13,7 +13,7 @@ import (
 
 // batchesBySlot returns batches of up to size keys of one slot each, in the order of their first keys.
 func batchesBySlot(keys []string, size int, slotOf func(string) int) (batches [][]string) {
-	lastOf := make(map[int]int) // the latest batch of each slot
+	lastOf := make(map[int]int) // by slot, the index in batches of the slot's latest batch
 	for _, key := range keys {
 		slot := slotOf(key)
 		last, found := lastOf[slot]
@@ -27,7 +27,8 @@ func batchesBySlot(keys []string, size int, slotOf func(string) int) (batches []
 	return batches
 }
 
-// watchBySlot watches as many of the batches as there is room for.
+// watchBySlot watches the first room batches, each on one connection to each server. The keys of the other batches are
+// recorded in g as unwatched for lack of a connection.
 func (i *Inspector) watchBySlot(
 	ctx context.Context, layout *store.Layout, batches [][]string, room int, g *judge.Guard,
 ) *watchedList {

@@ -33,8 +33,8 @@ type throttle struct {
 	failingOver   bool      // whether that lookup found a failover; used only inside lookups.Do
 
 	mu      sync.Mutex
-	active  int                     // calls of Execute
-	servers map[string]*serverState // by server name; dropped after the last call, so that old failures decide nothing
+	active  int                     // how many calls of Execute are running
+	servers map[string]*serverState // by name; emptied when no Execute runs, so that old failures are forgotten
 }
 
 // reread is the result of reading the locks of several plans again.
@@ -53,7 +53,7 @@ type serverState struct {
 	isRetrying   bool              // a release is in flight although the server is unresponsive
 }
 
-// enter counts a call of Execute until leave is called.
+// enter counts one more running call of Execute. The caller must call leave when that call ends.
 func (t *throttle) enter() (leave func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -139,15 +139,16 @@ func (t *throttle) admit(state *serverState) (done func(), err error) {
 	}, nil
 }
 
-// worthResending reports whether a release failed before it was sent, while others were running. Concurrent releases
-// open their connections at once, which can time out on a busy machine.
+// worthResending reports whether a step should be sent again: err shows that it never reached the server, and other
+// releases are running. Concurrent releases open their connections at once, which can time out on a busy machine.
 func (t *throttle) worthResending(err error) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return err != nil && t.active > 1 && evidence.FailureOf(err).Unsent
 }
 
-// skipUnresponsive keeps a read from waiting for servers that releases have stopped waiting for.
+// skipUnresponsive marks a member of in as failed if the requests of releases to its server have been failing for
+// unresponsiveAfter. The inspection then does not wait for that server either.
 func (t *throttle) skipUnresponsive(in *inspection) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -181,7 +182,8 @@ func (i *Inspector) lookUp(ctx context.Context) (failingOver bool) {
 	return failingOver
 }
 
-// send sends one step of a release, unless the server is unresponsive and already has one in flight.
+// send sends one step of a release. It fails at once instead if the server is unresponsive and another step is already
+// in flight to it.
 func (i *Inspector) send(ctx context.Context, server store.Server, a evidence.Action) (dialect.Effect, error) {
 	state := i.throttle.stateOf(server)
 	done, err := i.throttle.admit(state)
@@ -240,7 +242,7 @@ func (i *Inspector) reread(ctx context.Context, p judge.Plan) *judge.Lock {
 			}
 			return reread{locks, ctx.Err() != nil}
 		})
-		if !r.canceled { // else try again: the shared read may have used another plan's context
+		if !r.canceled { // if canceled, retry: the shared read may have ended with another plan's context
 			return r.locks[p.ID.Key]
 		}
 	}

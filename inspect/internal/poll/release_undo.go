@@ -8,7 +8,7 @@ import (
 	"dlock/inspect/store"
 )
 
-// undo is Execute for a plan of [judge.PlanUndo].
+// undo does the work of Execute for a plan of [judge.PlanUndo], which restores a lock that was released.
 func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.Result {
 	failingOver := false
 	if !dryRun {
@@ -41,7 +41,8 @@ func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.R
 	return u.Result
 }
 
-// failedOver reports whether a failover is in progress, or has replaced a server that was written to.
+// failedOver reports whether a failover is in progress, or has replaced a server on which the undo has restored the
+// lock.
 func (i *Inspector) failedOver(ctx context.Context, nodes []judge.NodeOutcome) bool {
 	failingOver := i.lookUp(ctx)
 	replaced := func(o judge.NodeOutcome) bool {
@@ -50,7 +51,8 @@ func (i *Inspector) failedOver(ctx context.Context, nodes []judge.NodeOutcome) b
 	return failingOver || slices.ContainsFunc(nodes, replaced)
 }
 
-// putBack writes the entries, and rolls them back unless they reach a quorum.
+// putBack writes the released lock back to the nodes. Unless that succeeds on a quorum, it removes the lock again from
+// the nodes that took it.
 func (i *Inspector) putBack(ctx context.Context, u *judge.Undoing) {
 	i.eachStep(u.Plan, func(n int, server store.Server) {
 		if u.Writes(n) {

@@ -46,14 +46,16 @@ func (in *inspection) withOrigin(scan judge.Progress, l, published *judge.Lock) 
 	return l
 }
 
-// isOptional reports whether a list is complete even if a key cannot be read, because the user has not asked for that key.
+// isOptional reports whether a list still counts as complete if this key cannot be read. That is so for a key outside
+// Config.Match that Discover has added for a person to read: the user has not asked for it.
 func (in *inspection) isOptional(key string) bool {
 	config := &in.inspector.config
 	isList := in.purpose == forLook || in.purpose == forStream
 	return isList && config.ForReader && config.Discover && !dialect.MatchesAny(config.Match, key)
 }
 
-// inScope reports whether a key may be listed.
+// inScope reports whether a key's name allows it to be listed: it matches a glob, or Discover is searching all of a
+// Redis server's names.
 func (in *inspection) inScope(key string) bool {
 	return dialect.MatchesAny(in.match, key) || in.inspector.config.Discover && in.layout.Store == dialect.Redis
 }
@@ -88,8 +90,8 @@ func (in *inspection) followEarlier() {
 	}
 }
 
-// queueHoldChanges queues for classification the locks about which the log of holds has new evidence. That includes
-// locks which a trace has seen and the scan has yet to reach.
+// queueHoldChanges queues a lock for classification if Config.Holds has learned something new about the lock or its
+// group. If a trace has seen a lock that the scan has not found yet, its key is added to the table.
 func (w *watch) queueHoldChanges() {
 	keys, patterns := w.history.Holds.Changes()
 	w.mu.Lock()

@@ -10,12 +10,12 @@ import (
 	"dlock/inspect/judge"
 )
 
-// locator is a server that can tell which of its other databases have some keys.
+// locator is a server that can look for keys in its databases other than the selected one.
 type locator interface {
 	Locate(ctx context.Context, keys []string) []evidence.Database
 }
 
-// databases lists the other databases of the reachable servers.
+// databases lists the Redis databases of the reachable servers, except the database that dlock is reading.
 func (in *inspection) databases() (all []evidence.Database) {
 	for _, m := range in.members {
 		list := cmp.Or(m.scanned.Databases, m.facts.Databases)

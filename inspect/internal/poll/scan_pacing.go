@@ -10,7 +10,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// firstScanFactor multiplies the budget of the first scan.
+// firstScanFactor is how many times Config.ScanBudget a Watch may use for its first scan, since the list of locks is
+// incomplete until that scan ends.
 const firstScanFactor = 12
 
 // addScan adds the next part of the scan to a job, limited to a quarter of the interval and to the budget's share of
@@ -71,8 +72,8 @@ func hasUngroupedKey(s *judge.Snapshot, key string) bool {
 	return pattern == key && slices.ContainsFunc(s.Locks, isHeld)
 }
 
-// orWithoutTTL extends a selection of keys, which may be nil, by the keys without a TTL. A poll usually detects a new
-// holder by a changed expiry, so for these keys it must read the value.
+// orWithoutTTL returns a function that is true for a key if selects is, or if the key has no TTL. selects may be nil. A
+// poll usually detects a new holder by a changed expiry; for a key without a TTL it must read the value instead.
 func orWithoutTTL(selects func(*knownKey) bool) func(*knownKey) bool {
 	return func(k *knownKey) bool {
 		lacksTTL := slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Never })

@@ -18,7 +18,8 @@ import (
 const (
 	// maxRescans is how often a Look or Stream scans the destinations of moved slots again, if slots keep moving.
 	maxRescans = 2
-	// slotCheckEvery is how often a Watch checks the slots of a server that no slot is moving to.
+	// slotCheckEvery is how often a Watch asks a shard which of its hash slots have moved away. A shard to which a slot
+	// is moving is asked after each scan instead.
 	slotCheckEvery = 10 * time.Second
 )
 
@@ -28,7 +29,8 @@ type shard interface {
 	Departed(ctx context.Context, slots []int) (map[int]string, error)
 }
 
-// migration is a slot whose keys may have been missed.
+// migration describes a hash slot that has moved or is moving to another shard, so that the scans may have missed some
+// of its keys.
 type migration struct {
 	to    string    // the address of the server that has to be scanned
 	since time.Time // the destination's scan must begin after this time to find all keys
@@ -44,7 +46,8 @@ type slotCheck struct {
 	departed map[int]string
 }
 
-// newSlotCheck returns the slots to check if a member's next job ends its scan, or nil.
+// newSlotCheck prepares the question "which of these hash slots have moved away?" for a member. The member's next job
+// asks it, but only if that job completes the scan. The result is nil if there is no need to ask, as outside a cluster.
 func (in *inspection) newSlotCheck(m *member, now time.Time) *slotCheck {
 	isPattern := func(glob string) bool {
 		_, exact := dialect.GlobName(glob)
@@ -86,7 +89,7 @@ func (in *inspection) applySlotCheck(m *member, check *slotCheck, now time.Time)
 		case departed:
 			in.expectSlot(slot, to, now, m.checked)
 		case !moving:
-		case move.to != m.status.Addr: // the migration was undone
+		case move.to != m.status.Addr: // the slot has stayed on m after all, so m must be scanned again
 			in.expectSlot(slot, m.status.Addr, now, m.checked)
 		case !began.Before(move.since):
 			delete(in.migrations, slot)
@@ -107,7 +110,7 @@ func (in *inspection) expectSlot(slot int, to string, now, asOf time.Time) {
 	in.migrations[slot] = migration{to, now, asOf}
 }
 
-// compareSlots records the slots that have another owner in a newer layout.
+// compareSlots adds to in.migrations each hash slot whose owner in newer differs from its owner in the current layout.
 func (in *inspection) compareSlots(newer *store.Layout) {
 	if in.layout == nil || !in.layout.Sharded() {
 		return
@@ -124,7 +127,8 @@ func (in *inspection) compareSlots(newer *store.Layout) {
 	}
 }
 
-// needsRescan reports whether a member has received a slot that no scan has seen in full.
+// needsRescan reports whether a member must be scanned again, because a hash slot has moved to it before any scan had
+// seen all of the slot's keys.
 func (in *inspection) needsRescan(m *member) bool {
 	for _, move := range in.migrations {
 		if move.to == m.status.Addr && move.asOf.IsZero() {

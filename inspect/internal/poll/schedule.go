@@ -16,12 +16,12 @@ import (
 // locks: a scheduler saves work and never changes a verdict. [fullScheduler] is the simple one, a Watch uses
 // [watchScheduler], and a Stream uses [stream].
 type scheduler interface {
-	// next returns a job for each member, for the poll that begins.
+	// next is called at the start of a poll, and returns that poll's job for each member.
 	next(now time.Time) []job
-	// idle may launch more jobs between two polls.
+	// idle is called between two polls, and may launch extra jobs.
 	idle(context.Context)
-	// defers reports whether [inspection.confirm], which has already picked the given number of keys to read from m,
-	// must leave further keys for a later job.
+	// defers reports whether m's next job is full, given that it already has this many keys. [inspection.confirm],
+	// which asks the other nodes for a key that one node has found, then leaves further keys for a later job.
 	defers(m *member, keys int) bool
 
 	// sampled is called when a voter's sample of a key has replaced the previous one.
@@ -35,9 +35,11 @@ type scheduler interface {
 
 	// due lists the keys to classify for a snapshot.
 	due(*draft) []*knownKey
-	// classified is called with each ruling and the key's previous lock.
+	// classified is called after each classification of a key. r is the result, and before is the key's lock in the
+	// last snapshot, or nil.
 	classified(k *knownKey, before *judge.Lock, r judge.Ruling)
-	// finish completes and sorts the snapshot's locks, and drops the ended keys.
+	// finish adds the locks that are reused from the last snapshot, sorts all locks, and removes from the table the
+	// keys of ended locks that are no longer listed.
 	finish(*draft)
 }
 

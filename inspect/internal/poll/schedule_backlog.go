@@ -24,7 +24,7 @@ func (t *watchScheduler) defers(m *member, keys int) bool {
 	return m.backlog.behind && keys >= maxKeysEachPoll
 }
 
-// idle launches the next chunk on each node that is behind.
+// idle starts a job for the next chunk of keys on each free node that still has to reread all keys, as after an outage.
 func (t *watchScheduler) idle(ctx context.Context) {
 	for _, m := range t.members {
 		isReady := !m.busy && m.failures == 0
@@ -76,8 +76,8 @@ func (t *watchScheduler) reported(m *member, r *store.Report) {
 	m.back = time.Time{}
 }
 
-// addToBacklog adds the keys that a busy node has missed to its backlog. A node that is down or behind gets all keys
-// anyway.
+// addToBacklog adds the keys that a busy node has missed to its backlog. It does nothing if the node has failed or
+// backlog.behind is set, since all keys will then be reread from the node anyway.
 func (m *member) addToBacklog(keys []*knownKey) {
 	switch {
 	case m.backlog.behind || m.failures > 0:

@@ -8,8 +8,8 @@ import (
 	"dlock/inspect/judge"
 )
 
-// droppedFor is how long snapshots report that locks were dropped. It is also the least time between two events that
-// report dropped locks.
+// droppedFor is how long snapshots go on reporting that overdue locks were removed from the table without a read. It is
+// also the least time between two events that report such a removal.
 const droppedFor = time.Minute
 
 const (
@@ -32,9 +32,9 @@ func overdue(l *judge.Lock, now time.Time) bool {
 	return l.State == judge.Held && lockcache.Overdue(l, now)
 }
 
-// droppable reports whether an overdue lock may be dropped without a read. Locks that the first scan found, or that
-// were seen renewed, are kept. They are not the stream of new, short locks that fills the table, and dlock would forget
-// how long they have been held.
+// droppable reports whether k is a lock past its expiry that may be removed from the table without a read. Removal is
+// meant for the many new, short locks that fill the table. So a lock is kept if it is visible, was found by the first
+// scan, or was seen renewed; otherwise dlock would forget how long it has been held.
 func (t *watchScheduler) droppable(k *knownKey, now time.Time) bool {
 	if k.dropped || k.lock == nil {
 		return false

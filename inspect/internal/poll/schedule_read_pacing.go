@@ -7,9 +7,10 @@ import (
 )
 
 const (
-	// initialKeysPerPoll is the number of keys per poll until the cost of a key is measured.
+	// initialKeysPerPoll is how many keys of the rotation a poll reads until the cost of reading a key has been
+	// measured.
 	initialKeysPerPoll = 500
-	// minKeysPerPoll is the minimum, however slow the server.
+	// minKeysPerPoll is the least number of keys of the rotation that a poll reads, however slow the server.
 	minKeysPerPoll = 100
 )
 
@@ -37,8 +38,9 @@ type pace struct {
 	keys    int           // how many keys every poll reads
 }
 
-// learn updates the pace from a poll. A slow machine or network can only inflate the measured server
-// time, so the estimate falls at once and rises gradually.
+// learn updates the pace from what a poll has spent on the keys that every poll reads (keys), and on the keys of the
+// rotation (rotated). A slow machine or network can only inflate the measured server time, so the estimate falls at
+// once and rises gradually.
 func (p *pace) learn(keys, rotated store.Spending) {
 	least := func(old *time.Duration, s store.Spending) {
 		if s.Keys == 0 {

@@ -12,10 +12,12 @@ import (
 // may be thousands. In a Watch without a screen such a key "rests", that is, polls leave it out. It is read only when a
 // server reports a write to it, when a scan no longer finds it, shortly before it expires, and once every restFor.
 
-// restFor bounds how late a new value or TTL is seen on a server that does not report writes.
+// restFor is the longest time between two reads of a key that seems to be data. On a server that does not report
+// writes, a new value or TTL of such a key is seen up to this late.
 const restFor = 15 * time.Minute
 
-// rests reports whether a key is left out of this poll.
+// rests reports whether this poll leaves a key out because it seems to be an application's data, and nothing suggests
+// that it has changed or is about to expire.
 func (t *watchScheduler) rests(k *knownKey, now time.Time, interval time.Duration) bool {
 	l := k.lock
 	if !t.hasRestingKeys() || l == nil || !l.OnlyFound || !l.SeemsRecord() || k.schedule.mayHaveChanged {
@@ -48,7 +50,8 @@ func restTurn(key string, at time.Time) int64 {
 	return (at.Unix() + int64(store.Scatter(key))) / int64(restFor.Seconds())
 }
 
-// withoutResting returns the keys that do not rest. It does not change the slice, which the members' jobs may share.
+// withoutResting returns keys without those that seem to be data and need no read in this poll. It does not modify
+// keys, since the members' jobs may share that slice.
 func (t *watchScheduler) withoutResting(keys []*knownKey, now time.Time, interval time.Duration) []*knownKey {
 	if !t.hasRestingKeys() {
 		return keys
@@ -78,7 +81,8 @@ func (t *watchScheduler) wakeRecords(m *member, r *store.Report) {
 	}
 }
 
-// wake schedules a read of k in one of the next polls, if k seems to be a record. k may be nil.
+// wake schedules a read of k in one of the next polls, if k seems to be an application's data, which polls otherwise
+// leave out. k may be nil.
 func (t *watchScheduler) wake(k *knownKey) {
 	if k != nil && k.lock != nil && k.lock.SeemsRecord() {
 		k.schedule.mayHaveChanged = true

@@ -15,7 +15,7 @@ type rotation struct {
 	on     bool        // there are too many locks for one poll at present
 	pass   []*knownKey // the keys of the current round through all locks, oldest sample first
 	next   int
-	began  time.Time   // when the pass began
+	began  time.Time   // when the current round began
 	oldest time.Time   // the time of the oldest sample
 	front  []*knownKey // urgent keys, which are read before the next keys of pass
 	// written has the keys that a server has reported as written. The next poll reads them, whatever the budget: see
@@ -76,8 +76,9 @@ func (t *watchScheduler) rotate(now time.Time, interval time.Duration) []job {
 	return jobs
 }
 
-// nextInRotation picks the next keys of the rotation that are not in hot, as many as every server's budget allows.
-// All servers are queried for the same keys at the same time, so that their replies can be compared.
+// nextInRotation picks the next keys of the rotation, as many as every server's budget allows. It leaves out hot, the
+// keys that this poll reads anyway. All servers are queried for the same keys at the same time, so that their replies
+// can be compared.
 func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Time, interval time.Duration) []*knownKey {
 	capacity := make([]int, len(t.members))
 	for n, m := range t.members {
@@ -93,7 +94,8 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 
 	keys := make([]*knownKey, 0, min(slices.Max(capacity), len(t.known)))
 	t.picks++
-	// take reports false if the budget has no room for the key.
+	// take adds k and its parts to keys, unless this poll already reads k or need not. It returns false if the capacity
+	// of k's server is used up.
 	take := func(k *knownKey, capacity []int) bool {
 		if k.dropped {
 			return true
@@ -151,9 +153,9 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 	for ; r.next < len(r.pass); r.next++ {
 		k := r.pass[r.next]
 		if _, part := t.related.partOf[k.key]; part {
-			continue // it is read with its lock
+			continue // k is a part, which is read together with its lock
 		}
-		if t.rests(k, now, interval) { // the key has begun to rest since r.pass was built
+		if t.rests(k, now, interval) { // since r.pass was built, k has become data that polls leave out
 			continue
 		}
 		r.oldest = t.oldestSampleAt(k)
@@ -168,9 +170,9 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 	return keys
 }
 
-// byAge lists the keys that do not rest, oldest sample first. Keys that were sampled in the same round trip are sorted
-// in the order in which they were found, which is also their order in memory. That avoids CPU cache misses, the main
-// cost of a poll among many keys.
+// byAge lists the keys, oldest sample first, except those that polls leave out because they seem to be data. Keys that
+// were sampled in the same round trip are sorted in the order in which they were found, which is also their order in
+// memory. That avoids CPU cache misses, the main cost of a poll among many keys.
 func (t *watchScheduler) byAge(now time.Time, interval time.Duration) []*knownKey {
 	type aged struct {
 		key *knownKey

@@ -18,14 +18,14 @@ import (
 //   - Without such reports and without a screen, a settled lock that is old is skipped between its reads.
 
 const (
-	// pollsPerRead says that a skipped lock is still read in every third poll. With a longer pause between two reads,
-	// the lock's events would be reported as noticed late.
+	// pollsPerRead says that a lock which polls may skip is still read in every third poll. With a longer pause between
+	// two reads, the lock's events, such as its release, would be flagged as noticed late.
 	pollsPerRead = 3
 	// skipAfterPolls is for how many polls a lock must have been held before it may be skipped. The pause between its
 	// reads is then at most a tenth of the time that it has been held.
 	skipAfterPolls = 10 * pollsPerRead
-	// An expiry that is computed from a TTL is uncertain by the duration of the round trip. If that took longer than
-	// slowReply, the key does not count as settled, so its TTL is read again.
+	// An expiry that is computed from a TTL is uncertain by the duration of the round trip. If the round trip took
+	// longer than slowReply, the next poll reads the TTL again instead of skipping the key.
 	slowReply = 250 * time.Millisecond
 )
 
@@ -75,7 +75,7 @@ func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Dur
 		}
 		return expires || isInexact || s.NeedsIdleTime(now)
 	}
-	// The holders of a shared lock expire without a write.
+	// A lock with several holders (Shared) is never settled: each holder can expire without any write to the key.
 	if l.State != judge.Held || l.Shared {
 		return false
 	}
@@ -101,15 +101,17 @@ func (t *watchScheduler) mustReadBy(k *knownKey, at time.Time) bool {
 	return k.schedule.at > 0 && k.schedule.ask && k.schedule.due <= at.Sub(t.began)
 }
 
-// maySkip reports whether settled locks may be left out of a poll. Where all servers report writes, the store already
-// leaves out those reads.
+// maySkip reports whether this poll may leave out locks that only a write can change. It is false if all servers report
+// writes, since the store then omits those reads itself. It is also false with a screen, and if all keys must be reread
+// from some node.
 func (t *watchScheduler) maySkip() bool {
 	isUntracked := func(m *member) bool { return m.answers() && m.scanned.Tracked.IsZero() }
 	isBack := func(m *member) bool { return m.needsAllKeys() && !m.waits(t.inspector.now()) }
 	return !t.hasScreen && slices.ContainsFunc(t.members, isUntracked) && !slices.ContainsFunc(t.members, isBack)
 }
 
-// skips reports whether a lock is left out of this poll.
+// skips reports whether this poll leaves a lock out. That requires a lock that has been held for long, that no user is
+// looking at, that only a write can change, and that one of the last polls has read.
 func (t *watchScheduler) skips(k *knownKey, now time.Time, interval time.Duration) bool {
 	l := k.lock
 	pause := pollsPerRead * interval

@@ -17,7 +17,8 @@ const (
 	maxProvenSuspects = 800
 )
 
-// suspicion reports whether a key is worth a read in each poll, and whether there is more evidence than one access.
+// suspicion reports whether a lock may be blocking clients, and so is worth a read in each poll. proven says that the
+// lock is stuck or likely has waiters; otherwise the only evidence is a recent access to its key.
 func (t *watchScheduler) suspicion(k *knownKey) (suspect, proven bool) {
 	if k.dropped || k.lock == nil || !k.lock.Suspect(t.overdue.now) {
 		return false, false
@@ -43,7 +44,8 @@ func (t *watchScheduler) addIfSuspect(k *knownKey) {
 	}
 }
 
-// eachSuspect yields the keys that are still suspects, and drops the others.
+// eachSuspect yields the keys in t.suspects whose locks may still be blocking clients, and removes the other keys from
+// t.suspects.
 func (t *watchScheduler) eachSuspect(yield func(*knownKey)) {
 	for k := range t.suspects {
 		if suspect, _ := t.suspicion(k); suspect {

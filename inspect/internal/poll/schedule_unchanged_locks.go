@@ -17,12 +17,14 @@ const (
 	// companionsAge is how often the companions of a lock that is not visible are read.
 	companionsAge = 10 * time.Second
 	// companionPollsAmongFew is the most polls between two reads of a lock's companions while there are only a few
-	// locks. It is a multiple of pollsPerRead, so that these reads fall into polls that read a skipped lock anyway.
+	// locks. A lock that polls skip is read every pollsPerRead polls. This is a multiple of that, so that the
+	// companions are read in a poll that reads the lock anyway.
 	companionPollsAmongFew = 3 * pollsPerRead
 )
 
-// repeated is a reply that shows no change. It is applied to the lock's history after the changed locks are classified,
-// so that the changed locks are compared with the other locks' samples from the previous poll.
+// repeated is a reply that shows no change. It is added to its lock's history only after the changed locks have been
+// classified. Their classification compares them with other locks, and must see those as they were in the previous
+// poll.
 type repeated struct {
 	key             *knownKey
 	classifications uint32 // keySchedule.classifications when the reply came
@@ -63,11 +65,13 @@ func (t *watchScheduler) reuseFor() time.Duration {
 	return min(shownMost, time.Duration(1+len(t.known)/maxKeysEachPoll)*shownFor)
 }
 
-// agedWait is how long a lock that is due to be rebuilt may wait, so that others are rebuilt with it.
+// agedWait is how long the periodic classification of an unchanged lock may be put off, so that one snapshot can
+// classify many such locks together.
 func (t *watchScheduler) agedWait() time.Duration { return t.reuseFor() / 10 }
 
-// rebuildAged queues the unchanged locks that are due for a new classification. It does so in one batch, or along
-// with other changes, because each snapshot with a rebuilt lock allocates a new list of all locks.
+// rebuildAged queues for classification the unchanged locks that snapshots have reused for too long (t.aged). It waits
+// until some other key has changed or agedWait has passed, because each snapshot that classifies any lock allocates a
+// new list of all locks.
 func (t *watchScheduler) rebuildAged(now time.Time) {
 	if len(t.dirty) == 0 && now.Sub(t.agedSince) < t.agedWait() {
 		return
@@ -90,15 +94,17 @@ func (t *watchScheduler) applyRepeated() {
 	t.repeated = t.repeated[:0]
 }
 
-// markVisible begins a poll: it marks the visible keys.
+// markVisible begins a poll. It notes which keys are visible in this poll, and sets the scheduler's other fields that
+// describe the poll.
 func (t *watchScheduler) markVisible(interval time.Duration) {
 	t.polls++
 	t.onScreen(func(k *knownKey) { k.schedule.seen = t.polls })
 	t.hasScreen = t.inspector.hasScreen.Load()
 	t.refreshing = slices.ContainsFunc(t.members, func(m *member) bool { return m.fresh })
 	t.companionPolls = uint32(companionPolls(len(t.known), interval))
-	// Among very many locks with none on screen, rebuild the first locks of the list only in some polls. Rebuilding an
-	// unchanged lock only updates its sample times, but makes the snapshot copy the whole list.
+	// If no keys are on screen, the first locks of the list count as visible. Among very many locks, classify those
+	// only in some polls while they are unchanged: doing so only updates their sample times, but makes the snapshot
+	// copy the whole list.
 	t.rebuildVisible = !t.rotation.on || len(t.inspector.nowVisible()) > 0 || t.polls%t.companionPolls == 0
 }
 

@@ -14,8 +14,8 @@ import (
 // reads the visible keys and a share of the others.
 const maxKeysEachPoll = 4000
 
-// watchScheduler is the [scheduler] of a Watch. It reads as many keys as the budget allows, in rotation, and classifies
-// only those that changed or whose deadline has passed.
+// watchScheduler is the [scheduler] of a Watch. It reads as many keys as the budget allows, in rotation. It classifies
+// a key again only if the key has changed, or if time alone may have changed its verdict, as when its TTL ends.
 type watchScheduler struct {
 	fullScheduler
 	polls    uint32
@@ -29,7 +29,7 @@ type watchScheduler struct {
 
 	dirty          []*knownKey // keys that have changed since the last snapshot
 	repeated       []repeated  // replies since the last snapshot that show no change
-	aged           []*knownKey // unchanged keys whose locks are due to be rebuilt; see [watchScheduler.rebuildAged]
+	aged           []*knownKey // unchanged keys whose locks were reused for too long, and await classification
 	agedSince      time.Time
 	deadlines      deadlines
 	began          time.Time     // when all keys were last classified
@@ -42,20 +42,20 @@ type watchScheduler struct {
 	suspects       map[*knownKey]struct{}
 	sharedFindings sharedFindings
 	overdue        overdueLocks
-	ended          int // locks that are listed although they have ended
+	ended          int // how many locks are still listed although they have ended
 }
 
 type keySchedule struct {
-	due             time.Duration // when the key's lock changes without a reply, after watchScheduler.began
+	due             time.Duration // when time alone changes its verdict, counted from watchScheduler.began
 	at              int32         // its 1-based index in watchScheduler.deadlines, or 0
 	classifications uint32        // how often the key has been classified
 	seen            uint32        // the last poll in which it was visible
-	picked          uint32        // the value of watchScheduler.picks when it was last picked
+	picked          uint32        // watchScheduler.picks when the rotation last picked it for a read
 	ask             bool          // at the time in due, it needs a new read as well as a classification
-	prioritised     bool          // it is in rotation.front
-	retired         bool          // it is in watchScheduler.lingering
+	prioritised     bool          // it is in rotation.front, to be read ahead of its turn
+	retired         bool          // its lock has ended, but it is still read; it is in watchScheduler.lingering
 	late            bool          // it was found after the first scan
-	mayHaveChanged  bool          // it is a record that needs a new sample; see [watchScheduler.wakeRecords]
+	mayHaveChanged  bool          // it seems to be data, which polls leave out, but it may have changed
 }
 
 func newWatchScheduler(in *inspection) *watchScheduler {
@@ -126,9 +126,9 @@ func (t *watchScheduler) unclassified(yield func(*knownKey) bool) {
 	}
 }
 
-// due returns the keys that have changed or reached their deadline, or all keys when a node fails or returns.
-// Classifying very many keys is slow, so in that case due returns the visible keys first, and sets p.again to get a
-// second snapshot with all keys.
+// due returns the keys to classify again: those that have changed, and those whose verdict time alone may have changed,
+// as when a TTL ends. When a node fails or returns, all keys must be classified. With very many keys that is slow, so
+// due then returns the visible keys first, and sets p.again to get a second snapshot with all keys.
 func (t *watchScheduler) due(p *draft) []*knownKey {
 	t.overdue.now = p.At
 	seen := t.conditions(p.Interval)
@@ -265,8 +265,8 @@ func merge(before, gone, fresh []*judge.Lock) []*judge.Lock {
 	judge.Sort(gone)
 	for len(gone) > 0 || len(fresh) > 0 {
 		if len(fresh) == 0 || len(gone) > 0 && judge.Compare(gone[0], fresh[0]) <= 0 {
-			// A search by pointer is fast, since it loads no lock. Most locks in fresh replace a lock in gone, and so
-			// need no search of their own.
+			// Find the lock by comparing pointers, which is fast because it reads no lock's fields. Most locks in fresh
+			// take the place of a lock in gone, and so need no binary search of their own.
 			at := slices.Index(before, gone[0])
 			out = append(out, before[:at]...)
 			before = before[at+1:]
@@ -285,7 +285,7 @@ func merge(before, gone, fresh []*judge.Lock) []*judge.Lock {
 	return append(out, before...)
 }
 
-// deadlines is a min-heap of keys by the time at which their lock changes without a reply.
+// deadlines is a min-heap of keys, ordered by when time alone will change the key's verdict, as when its TTL ends.
 type deadlines []*knownKey
 
 func (d *deadlines) remove(k *knownKey) {
