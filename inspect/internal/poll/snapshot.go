@@ -15,7 +15,7 @@ type draft struct {
 	again bool     // the scheduler has deferred work to another snapshot, which must follow at once
 }
 
-// compose classifies the keys that are due and builds the next snapshot.
+// compose classifies the keys that the scheduler selects (see [scheduler.due]), and builds the next snapshot.
 func (in *inspection) compose() draft {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -50,7 +50,8 @@ func (in *inspection) compose() draft {
 	}
 
 	nodes := in.addNodes(&p)
-	if in.purpose != forStream { // a Stream does this once, after its rescans
+	// A Stream calls showMigrations itself, only once, when all its scans have ended.
+	if in.purpose != forStream {
 		in.showMigrations(&p.Snapshot)
 	}
 	in.scheduler.finish(&p)
@@ -71,7 +72,8 @@ func (in *inspection) compose() draft {
 	return p
 }
 
-// classifyDue runs one step of the history, and adds the locks of the keys that are due to the snapshot.
+// classifyDue classifies the keys that the scheduler selects, and adds the resulting locks to the snapshot. It does so
+// between Begin and End of [judge.History], which records how the locks change from one snapshot to the next.
 func (in *inspection) classifyDue(p *draft) {
 	work := in.scheduler.due(p)
 	p.Locks = make([]*judge.Lock, 0, len(work))
@@ -184,7 +186,8 @@ func (in *inspection) classify(p *draft, k *knownKey) judge.Ruling {
 	return r
 }
 
-// addNodes adds the nodes to the snapshot, sets Complete, and returns the input of the node findings.
+// addNodes adds each node's status to the snapshot, and sets the snapshot's Complete field. It returns the data from
+// which package judge derives its findings about nodes, such as a warning that a node has restarted.
 func (in *inspection) addNodes(p *draft) judge.DeploymentFacts {
 	d := judge.DeploymentFacts{
 		Store:     p.Target.Store,
@@ -235,5 +238,6 @@ func (in *inspection) addNodes(p *draft) judge.DeploymentFacts {
 	return d
 }
 
-// manyKeys is the threshold of [judge.Rules.ManyKeys].
+// manyKeys is the number of known keys above which [judge.Rules.ManyKeys] is set. That field tells package judge to
+// expect that, among so many keys, even a rare coincidence will occur on some key.
 const manyKeys = 50

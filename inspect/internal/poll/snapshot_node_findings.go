@@ -9,14 +9,16 @@ import (
 	"dlock/inspect/judge"
 )
 
-// nodeLocks picks the locks that decide the findings about nodes, so that a Watch need not
-// read all locks for each snapshot.
+// nodeLocks picks the few locks that can affect the findings about nodes, such as a warning that a node has restarted.
+// A Watch then need not pass every lock to package judge to get those findings for each snapshot.
 type nodeLocks struct{ table lockcache.Table[lockSpan] }
 
-// lockSpan is the TTL and the start of a hold. Unless a lock is missing on some node, the findings about nodes depend
-// on nothing else of it.
+// lockSpan is a lock's TTL and the time when it was acquired. The findings about nodes use only these two values of a
+// lock, unless the lock is missing on some node.
 type lockSpan struct {
-	ttl   time.Duration   // LongestWork, or alwaysPicked
+	// ttl is how long a client may rely on the lock ([judge.Lock.LongestWork]). It is alwaysPicked if the lock is
+	// missing on some node.
+	ttl   time.Duration
 	since evidence.Moment // 0 if the lock is gone or its age is unknown
 }
 
@@ -63,8 +65,8 @@ func (n *nodeLocks) pick(locks []*judge.Lock, servers []judge.ServerFacts) (pick
 				longest = span.ttl
 			}
 		}
-		// best may be in picked already, which is harmless. Only the locks that are missing on some node get counted,
-		// and best is never such a lock, since their ttl is alwaysPicked.
+		// locks[best] may be in picked already. The duplicate is harmless: the findings count only locks that are
+		// missing on some node. Such a lock has the negative ttl alwaysPicked, so the loop above skips it.
 		if best >= 0 {
 			picked = append(picked, locks[best])
 		}

@@ -9,8 +9,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// reserved reads the queues of a snapshot's free locks, and marks those that only the first waiter can
-// acquire. The snapshot must not have been published yet.
+// reserved reads the queue of waiters of each free lock in s. It marks a lock as reserved if only the first waiter in
+// its queue can acquire it. It modifies s, so no other goroutine may have s yet.
 func (in *inspection) reserved(ctx context.Context, s *judge.Snapshot) {
 	free := make(map[string][]string) // keys by node
 	for _, l := range s.Locks {

@@ -6,8 +6,8 @@ import (
 	"dlock/inspect/judge"
 )
 
-// sharedFindings deduplicates equal flags and findings, to save memory. Very many locks of about the same age all
-// become stuck, with the same few texts.
+// sharedFindings lets locks with equal flags or findings share one slice, to save memory. This matters when thousands
+// of locks of about the same age become stuck together, since their findings then have the same few texts.
 type sharedFindings struct {
 	flags    []judge.Flag
 	findings map[judge.Finding][]judge.Finding // by their first finding

@@ -43,7 +43,8 @@ func (i *Inspector) Stream(ctx context.Context, emit func(time.Time, []*judge.Lo
 	return snap, err
 }
 
-// stream is a running Stream and its scheduler: keys are classified in the order in which they were found.
+// stream is the state of one call of Stream, and also acts as that call's scheduler. It works in rounds: each round
+// receives the next keys from every node's scan, classifies them in the order found, and emits them as one batch.
 type stream struct {
 	fullScheduler
 	once  *store.NameSet
@@ -53,7 +54,7 @@ type stream struct {
 	plain bool                   // this round has only TTLs and values, and is not sorted
 	later map[string]string      // keys to read at the end; the value is a companion's lock key, or ""
 	cut   bool                   // a key was left out because of maxDeferred
-	// partial has, by address, why a node's locks were incomplete in an earlier batch.
+	// plain says that only the TTLs and values of this round's keys were read. Such a batch is emitted unsorted.
 	partial    map[string]string
 	snap       judge.Snapshot
 	allRelated relatedKeys // the companions of all rounds; filled only with Config.LookMost
@@ -108,7 +109,7 @@ func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, e
 	return f.snap, err
 }
 
-// scan emits the locks of some members that were not emitted before.
+// scan scans the given members to the end, and emits every lock found that this Stream has not emitted yet.
 func (f *stream) scan(ctx context.Context, members []*member) error {
 	c := f.inspector.config
 	for _, m := range members {
@@ -198,7 +199,7 @@ func (f *stream) due(*draft) []*knownKey { return f.order }
 // finish drops no key from the table, since that would subtract the key from keyCounts, which must add up over all
 // rounds. emitRound clears the table afterwards without changing the counts.
 func (f *stream) finish(p *draft) {
-	// With more locks than Config.LookMost, the caller sorts them itself.
+	// If the Stream has found more keys than Config.LookMost, its caller sorts the locks, so this batch stays unsorted.
 	if most := f.inspector.config.LookMost; !f.plain && (most == 0 || f.once.Len() <= most) {
 		judge.Sort(p.Locks)
 	}
@@ -254,7 +255,8 @@ func (f *stream) keep(key, of string) {
 func (f *stream) emitDeferred(ctx context.Context) error {
 	var kept []string
 	for key, of := range f.later {
-		if of == "" || !f.once.Has(of) { // otherwise its lock exists
+		// Leave out a queue of waiters whose lock the scan has found: that queue is not orphaned.
+		if of == "" || !f.once.Has(of) {
 			kept = append(kept, key)
 		}
 	}

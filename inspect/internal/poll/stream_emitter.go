@@ -20,7 +20,8 @@ type batch struct {
 	room  judge.Room
 }
 
-// newEmitter starts an emitter, which calls end when it stops.
+// newEmitter starts a goroutine that passes each batch to emit. The goroutine calls end when it exits, which it does
+// after an error from emit or after [emitter.close].
 func newEmitter(emit func(time.Time, []*judge.Lock) error, end func()) *emitter {
 	o := &emitter{batches: make(chan batch, 1), rooms: make(chan judge.Room, 3), ended: make(chan struct{})}
 	go func() {

@@ -44,21 +44,24 @@ type knownKey struct {
 	lock     *judge.Lock  // as listed in the last snapshot, or nil
 	schedule keySchedule  // used only by [watchScheduler]
 	counted  counted
-	rank     uint32 // the number of keys that were known when it was found
-	dirty    bool   // the scheduler has queued it for classification
-	dropped  bool   // removed from the table
+	// rank gives the order in which keys were found: it is the size of the table when this key was added.
+	rank    uint32
+	dirty   bool // the scheduler has queued it for classification
+	dropped bool // removed from the table
 	// over says that the key's lock has ended and no node has had the key since. A scheduler may keep reading the key,
 	// but it is not classified: its history (track) is gone, so an unreachable node would make the ended lock reappear
 	// as Unknown.
-	over         bool
-	foundByWrite bool // see [judge.Ballot]
+	over bool
+	// foundByWrite says that a server reported a write to the key before the key was first classified. It is copied to
+	// [judge.Ballot.FoundByWrite].
+	foundByWrite bool
 	// scannedBy has the voters whose running scan has found the key. As an exception, the scans' goroutines change this
 	// field too, under the table's mutex.
 	scannedBy voterSet
 }
 
-// share returns the new sample, one. If another sample of the key has an equal Reading, the result points to that
-// Reading, to save memory.
+// share returns its argument one, a new sample of the key that replaces the sample before. If a stored sample of the
+// key has an equal Reading, the result points to that stored Reading instead of its own, to save memory.
 func (k *knownKey) share(one, before evidence.Sample) evidence.Sample {
 	if one.Reading == nil || one.Reading == before.Reading {
 		return one
@@ -81,7 +84,8 @@ func (k *knownKey) sample(voter int) (one evidence.Sample, ok bool) {
 	return one, one.Asked != nil
 }
 
-// anyReading returns any voter's usable reading of the key, or nil.
+// anyReading returns the Reading of the first voter that has read the key's value and found that it could be a lock's
+// value. It returns nil if there is no such voter.
 func (k *knownKey) anyReading() *evidence.Reading {
 	for _, one := range k.samples {
 		if one.Reading.Usable() {
@@ -150,7 +154,8 @@ func (t *table) take(k *knownKey, voter int, one evidence.Sample) {
 	k.over = k.over && one.Presence != evidence.Present
 }
 
-// markFoundByWrite marks those of the written keys that have not been classified yet.
+// markFoundByWrite is given the keys that a server has reported as written. It sets foundByWrite on each that is in the
+// table and has not been classified yet.
 func (t *table) markFoundByWrite(written []string) {
 	for _, name := range written {
 		k := t.known[name]
@@ -195,8 +200,8 @@ func (t *table) allKeys() []*knownKey {
 	return slices.AppendSeq(make([]*knownKey, 0, len(t.known)), maps.Values(t.known))
 }
 
-// questions appends a member's questions for some keys. Each has a copy of the previous sample, since the
-// table may change during the request.
+// questions appends to out one question for each of keys, to be sent to m. Each question carries a copy of m's previous
+// sample of the key, since the table may change while the request runs.
 func (t *table) questions(out []store.Question, m *member, keys []*knownKey, j *job) []store.Question {
 	for _, k := range keys {
 		if k.dropped {

@@ -5,7 +5,8 @@ import (
 	"dlock/inspect/judge"
 )
 
-// keyCounts keeps running counts of the classified keys, so that a snapshot need not visit them all.
+// keyCounts counts how many of the classified keys each member has. The counts are updated whenever a key is classified
+// or dropped, so that building a snapshot needs no loop over all keys.
 type keyCounts struct {
 	// Both are indexed by member. locks counts the keys that the member has, and denied those that dlock may not read
 	// there.
@@ -37,8 +38,9 @@ const (
 	elsewhere
 )
 
-// add counts a key by its ballots. base is the index of its first voter among the members. With isOptional, a key
-// that cannot be read counts as present, and not as denied.
+// add adds k to the counts of each voter that has it, according to ballots. base is the index of k's first voter among
+// the members. If isOptional is true, a voter that refuses to let dlock read k is not counted in c.denied, and so does
+// not make the snapshot incomplete.
 func (c *keyCounts) add(k *knownKey, base int, ballots judge.Ballots, isOptional bool) {
 	all := make([]byte, 0, 8)
 	for _, b := range ballots {

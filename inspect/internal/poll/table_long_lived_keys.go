@@ -62,8 +62,9 @@ func (c *longLivedKeys) updateLarge() (changed map[string]bool) {
 	return changed
 }
 
-// countLongLived updates the counts for the keys in work. It runs before any of them is classified, so that no
-// verdict depends on their order.
+// countLongLived adds the keys in work that have a long TTL to their groups' counts, and removes the keys that are
+// gone. It runs before any key in work is classified, so that all verdicts use the same counts, whatever the order of
+// the keys.
 func (in *inspection) countLongLived(work []*knownKey, chosen []string) {
 	isLongLived := func(s evidence.Sample) bool {
 		return s.Presence == evidence.Present && !s.Never && s.Life > judge.LongLivedTTL

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// maxOrphans bounds the companions that are watched without their lock.
+	// maxOrphans is the most orphaned companions that the table tracks.
 	maxOrphans = 1000
-	// maxCompanions bounds all companions.
+	// maxCompanions is the most companions that the table stores, for all locks together.
 	maxCompanions = 100_000
 )
 

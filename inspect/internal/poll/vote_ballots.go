@@ -67,7 +67,7 @@ func (r *memberList) masterOf(m *member) string {
 	}
 	f := m.facts
 	for _, other := range r.members {
-		// A member that is down has no known role, and may be the primary.
+		// A member that is down has no known role and may be m's primary, so only known replicas are ruled out.
 		of := other.facts
 		if other != m && of.Role != "replica" && f.Copies(of, other.status.Addr) {
 			return other.status.Name
@@ -102,7 +102,8 @@ func (in *inspection) awaitsFirstReplies(k *knownKey, ballots judge.Ballots) boo
 	return starting && ballots.State(in.inspector.quorum) != judge.Held
 }
 
-// awaitsSample reports whether a node's first sample of a key, or a late node's current one, is still to come.
+// awaitsSample reports whether a sample of the key is still expected from some voter: either the voter has never read
+// the key and is reachable or busy, or the voter is late and its earlier sample does not count as a vote.
 func (t *table) awaitsSample(key string, ballots judge.Ballots) bool {
 	_, voters := t.voters(key)
 	for n, b := range ballots {

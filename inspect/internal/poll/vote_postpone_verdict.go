@@ -28,7 +28,8 @@ type doubt struct {
 	postponedAt time.Time // zero unless a snapshot has kept the last verdict because of these votes
 }
 
-// with returns the doubt after a read that found these votes.
+// with returns d updated for a read that gave these ballots; votes is their encoding as a string. If the votes are the
+// same as those in d, d is returned unchanged.
 func (d doubt) with(ballots judge.Ballots, votes string) doubt {
 	if d.votes == votes && !d.readBy.IsZero() {
 		return d
@@ -62,8 +63,9 @@ func (in *inspection) recordDoubt(k *knownKey, ballots judge.Ballots) {
 	}
 }
 
-// postpones reports whether a key keeps its last verdict in this snapshot, because it may just be changing hands. A
-// verdict is not postponed if no vote is lacking, or if the cause is the loss of a node.
+// postpones reports whether a key keeps its last verdict in this snapshot. That happens when the lock lacks the votes
+// of some nodes, possibly just because it was acquired or released between the reads of two nodes. The verdict never
+// waits for a node that has failed or stopped replying.
 func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Time) bool {
 	if in.purpose != forWatch || in.inspector.quorum < 2 {
 		return false
@@ -79,7 +81,8 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 	_, voters := in.voters(k.key)
 	isUndecided := ballots.State(in.inspector.quorum) == judge.Unknown
 	for n, m := range voters {
-		isNeeded := !m.late || isUndecided // a slow node may take many polls
+		// Wait for a late node only if the lock's state is unknown without it, since its reply may take many polls.
+		isNeeded := !m.late || isUndecided
 		if !isNeeded || !m.isReplying(now) || !d.awaits(m, ballots[n]) {
 			continue
 		}
@@ -97,9 +100,9 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 	return false
 }
 
-// awaits reports whether the verdict has to wait for a voter's next sample. Once a snapshot has postponed the verdict,
-// the wait ends with the voter's next request. That holds even if the request did not read this key, as can happen
-// among very many locks.
+// awaits reports whether the verdict has to wait until voter m reads the key again. Once a snapshot has postponed the
+// verdict, the wait ends when m has finished its next job, even if that job did not read this key, as can happen among
+// very many locks.
 func (d doubt) awaits(m *member, b *judge.Ballot) bool {
 	isDenied := b.Sample.Presence == evidence.Forbidden // a denied read is rarely retried, so do not wait for it
 	isReadAgain := b.Sampled && !b.Sample.Sent().Before(d.readBy)

@@ -22,8 +22,9 @@ const (
 	confirmKeys   = 1000
 )
 
-// confirm reads each key that one node has found on the other nodes too, and rereads the keys on which the nodes
-// newly disagree. With plain it reads only TTLs and values.
+// confirm completes the votes before keys are classified. When one node has found a key, confirm asks the other nodes
+// for it too. When the nodes newly disagree on a key, confirm reads it again on all of them. If plain is true, it reads
+// only TTLs and values.
 func (in *inspection) confirm(ctx context.Context, plain bool) {
 	rounds := confirmRounds
 	if in.purpose != forWatch {
@@ -99,8 +100,10 @@ func (in *inspection) needConfirming(
 			ok = ok && !m.isOfOldPrimary(one)
 			switch {
 			case !ok && in.scheduler.defers(m, len(missing[m.at])):
-				unasked = true // it is read later
-			case !ok, in.purpose == forStream && one.RanOut(now): // it expired while it waited for its batch
+				// The node has a backlog of keys to reread, and a later job reads this key.
+				unasked = true
+			case !ok, in.purpose == forStream && one.RanOut(now):
+				// The node has no sample, or the TTL in its sample has run out while a Stream was reading other keys.
 				unasked = true
 				missing[m.at] = append(missing[m.at], k)
 			case m.outdated(one):
@@ -166,8 +169,8 @@ const (
 	streamRechecks = 30
 )
 
-// recheck reads keys on which the nodes newly disagree once more after a pause, so that
-// package judge can tell tokens that persist from a lock that changes hands.
+// recheck waits for recheckPause, and then rereads the keys on which the nodes newly disagree. The new samples show
+// package judge whether the same tokens are still there, or the lock is merely passing from holder to holder.
 func (in *inspection) recheck(ctx context.Context, before map[*knownKey]doubt, began time.Time, plain bool) {
 	for round := range recheckRounds {
 		hasPausedOften := in.purpose == forStream && in.rechecks >= streamRechecks
@@ -188,8 +191,9 @@ func (in *inspection) recheck(ctx context.Context, before map[*knownKey]doubt, b
 	}
 }
 
-// unconfirmed lists the disputed keys that have a token which was read only once, or that have only just lost votes.
-// With again, it leaves out the keys for which some token has a quorum.
+// unconfirmed returns the keys that recheck must read: those on which the nodes newly disagree, and which either have a
+// token that only one read has shown so far, or lack the votes of some nodes. If again is true, as after recheck's
+// first round, it leaves out the keys for which some token has a quorum.
 func (in *inspection) unconfirmed(before map[*knownKey]doubt, again bool) []*knownKey {
 	_, disputed := in.needConfirming(before, false)
 	in.mu.Lock()

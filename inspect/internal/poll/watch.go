@@ -14,10 +14,10 @@ import (
 // copies are shown as unreachable. emit is called from one goroutine, and the next poll waits for it. If a
 // server sends keyspace notifications, a known lock is reread a tenth of a second after a write, and a
 // Snapshot is emitted. Watch returns ctx's error as soon as ctx ends, even while a node hangs, or
-// [ErrWatching] at once.
+// [ErrWatching] at once if this Inspector already runs a Watch.
 //
 // If a scan takes longer than the interval, Watch enables CLIENT TRACKING on a Redis server, so that new
-// locks are in the next Snapshot. Progress.AsOf is set when they may not be.
+// locks are in the next Snapshot. Progress.AsOf is set when a Snapshot may lack new locks.
 //
 // When a node fails or returns, every lock is classified again. With more than 4,000 locks that is slow, so
 // two Snapshots are emitted: in the first only the visible locks are updated.
@@ -32,10 +32,12 @@ func (i *Inspector) Watch(ctx context.Context, emit func(judge.Snapshot)) error 
 
 type watch struct {
 	*inspection
-	emit   func(judge.Snapshot)
-	wake   chan struct{} // a server has reported a write
-	urgent bool          // a Refresh requests an immediate lookup of the servers
-	// isScanOptional says that no user waits for the first scan, see Config.Subject.
+	emit func(judge.Snapshot)
+	// urgent is set by a Refresh. The next poll then looks up at once which servers belong to the deployment.
+	wake   chan struct{}
+	urgent bool // a Refresh requests an immediate lookup of the servers
+	// isScanOptional says that the first scan may run as slowly as later scans. It is set once Config.Subject, the only
+	// key that the caller cares about, turns out to be held and to belong to no group.
 	isScanOptional bool
 }
 
@@ -69,7 +71,8 @@ func (w *watch) run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// followGlobs applies what [Inspector.SetAll] has changed.
+// followGlobs updates the globs that the Watch scans for, after [Inspector.SetAll] has turned the scan of all keys on
+// or off. Known keys that match none of the new globs are queued for classification, which may drop them.
 func (w *watch) followGlobs() {
 	match := w.inspector.globs()
 	if slices.Equal(match, w.match) {

@@ -43,7 +43,8 @@ func (in *inspection) copyFromWatch(live *inspection, keys []string) {
 		k := in.enter(key)
 		k.track = theirs.track.Clone()
 		for _, m := range in.members {
-			// The Watch may still have the slot map from before a migration.
+			// The Watch may still assign the key's cluster slot to the server that had it before a migration, so m's
+			// position among the key's voters is looked up separately in each inspection.
 			from := live.at(m.server)
 			voter := in.place(m, key)
 			if from == nil || voter < 0 {

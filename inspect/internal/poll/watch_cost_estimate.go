@@ -15,7 +15,8 @@ func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 	background := Reads{TTL: 1, IdleTime: inTurn, Companions: inTurn}
 	switch {
 	case locks > maxKeysEachPoll:
-		// The rotation has half of the budget. Reads take longer than keyFloor, so this is an upper bound.
+		// The rotation may use half of the share of server time that ScanBudget allows. keyFloor is the least time that
+		// reading a key is assumed to take, so affordable is an upper bound on the keys read per poll.
 		affordable := float64(c.Interval) * c.ScanBudget / 2 / float64(keyFloor)
 		return Reads{TTL: min(1, affordable/float64(locks))}
 	case hasScreen && locks <= visibleUsual:
@@ -33,8 +34,9 @@ func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 	return Reads{mix(background.TTL), mix(background.IdleTime), mix(background.Companions)}
 }
 
-// RestingCommands estimates the commands per poll for a key that seems to be a record, in a Watch without a screen. It
-// follows the rules of schedule_records.go. c must be a result of [WithDefaults].
+// RestingCommands estimates how many commands per poll a Watch without a screen sends for a key that seems to be an
+// application's data and not a lock. Such a key "rests": it is read only about once every restFor (see
+// schedule_records.go). c must be a result of [WithDefaults].
 func RestingCommands(c Config) float64 {
 	const perRead = 3 // the TTL, the idle time and the value
 	return perRead * min(1, c.Interval.Seconds()/restFor.Seconds())

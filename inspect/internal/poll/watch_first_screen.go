@@ -34,7 +34,8 @@ func (w *watch) earlierNames() []string {
 	})
 }
 
-// nameSorter is the Sort of a [store.Find].
+// nameSorter is the type of [store.Find.Sort]. It splits the key names that a scan has found into questions for the
+// scanned server (about) and names that belong to another server of the cluster (others).
 type nameSorter = func(names []string) (about []store.Question, others []string)
 
 // withNames returns a nameSorter that calls sort as if the scan had also found the keys in presumed.

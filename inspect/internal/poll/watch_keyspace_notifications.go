@@ -8,8 +8,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// A Watch rereads the keys that keyspace notifications name at most once per noticeGap, and at most noticeKeys keys at
-// a time.
+// When keyspace notifications report writes, a Watch rereads the written keys in batches. Batches are at least
+// noticeGap apart, and have at most noticeKeys keys.
 const (
 	noticeGap  = MinInterval
 	noticeKeys = 200

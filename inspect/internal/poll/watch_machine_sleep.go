@@ -18,8 +18,8 @@ import (
 // corrections.
 const shortestSleep = 5 * time.Second
 
-// readBeforeSleep reports whether the machine has slept since a vote for a listed lock was read, and when that read
-// was.
+// readBeforeSleep reports whether dlock's machine has slept since the key was last read on some reachable node that has
+// it, and returns the time of that read. It reports false for a key that the last snapshot did not list.
 func (in *inspection) readBeforeSleep(k *knownKey, ballots judge.Ballots, now time.Time) (read time.Time, hasSlept bool) {
 	// Among very many locks, a sleep is ignored. Each key that keeps its verdict moves to the front of the rotation,
 	// and with all keys there, the keys that have really changed would be read late.

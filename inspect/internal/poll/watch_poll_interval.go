@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// pause waits for the next poll. Meanwhile it receives late reports, and rereads the locks that servers
-// report as written.
+// pause waits until it is time for the next poll; start is when the last poll began. Meanwhile it applies the replies
+// of late members, and rereads the locks for which a server sends a keyspace notification.
 func (w *watch) pause(ctx context.Context, start time.Time) {
 	i := w.inspector
 	begin := i.now()
@@ -53,7 +53,8 @@ func (w *watch) pause(ctx context.Context, start time.Time) {
 	}
 }
 
-// skipBackoffs makes the next poll skip all back-offs and reread values.
+// skipBackoffs carries out a Refresh. The next poll retries failed nodes without the usual waiting time, and reads the
+// values of locks again even if they seem unchanged.
 func (w *watch) skipBackoffs() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -3,11 +3,11 @@ package poll
 import "slices"
 
 const (
-	// visibleMost bounds the visible keys. Without SetVisible, the first visibleUsual of the list count as
-	// visible.
+	// visibleMost is the most keys that [Inspector.SetVisible] accepts. While it has set no keys, the first
+	// visibleUsual locks of the last snapshot count as visible.
 	visibleMost  = 1000
 	visibleUsual = 200
-	// refreshMost bounds the values that a Refresh rereads, from the top of the list.
+	// A Refresh rereads the values of the first refreshMost locks of the last snapshot.
 	refreshMost = 4000
 )
 
@@ -68,7 +68,8 @@ func (in *inspection) onScreen(yield func(*knownKey)) {
 	}
 }
 
-// freshKeys returns a filter for the keys whose values a Refresh rereads: all, or the first of a long list.
+// freshKeys returns a function that reports whether a Refresh rereads a key's value. That is true for every key, unless
+// there are more than refreshMost; then it is true only for the keys that [inspection.onScreen] yields.
 func (w *watch) freshKeys() func(*knownKey) bool {
 	if len(w.known) <= refreshMost || len(w.shown) == 0 {
 		return everyKey
