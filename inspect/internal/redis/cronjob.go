@@ -65,7 +65,8 @@ func (srv *server) readIsolated(ctx context.Context, c *cost, s *scanState, name
 		}
 		srv.of.isolated.Store(a.Key, true)
 		found = append(found, a.Key)
-		_, wasRead := s.filter.samples[a.Key] // an earlier read is kept, since only it has the idle time
+		// The filter's earlier sample is kept, since the filter's read may have reset the key's idle time.
+		_, wasRead := s.filter.samples[a.Key]
 		if !wasRead {
 			s.filter.samples[a.Key] = a.Sample
 		}
@@ -76,8 +77,8 @@ func (srv *server) readIsolated(ctx context.Context, c *cost, s *scanState, name
 // keepFirstRead saves the sample of a key that the [keyFilter] has read and not listed, if the key may be a cron job's
 // lock. Some node may later list the key as isolated, and by then the filter's read may have reset its idle time. The
 // filter's limits on reads also bound the number of saved samples.
-// Nothing is saved unless spot checks are enabled. The idle time gives the lock an age, which would change the order of
-// the locks in output meant for scripts.
+// Nothing is saved unless spot checks are enabled. A saved idle time gives the lock an age. In output meant for
+// scripts, which usually has no spot checks, that age would change the order of the locks.
 func (srv *server) keepFirstRead(s *scanState, key string, sample evidence.Sample) {
 	if s.forms.isEnabled && s.siblings != nil && srv.mayBeJobLock(key, &sample) {
 		srv.firstReads.Store(key, sample)
@@ -130,7 +131,8 @@ func (srv *server) longLivedStrings(
 	var expiring, permanent []string
 	for n, name := range names {
 		kind := srv.readTypeOrValue(types[n]).Type
-		isOtherType := kind != "" && kind != "string" // the ACL may deny TYPE
+		// kind is "" if the ACL denies TYPE. The key is then assumed to be a string.
+		isOtherType := kind != "" && kind != "string"
 		ms, err := ttls[n].Int64()
 		switch {
 		case err != nil || isOtherType:

@@ -12,7 +12,7 @@ import (
 // under the same prefix (their siblings) as locks. The stored names are then checked as possible cron job locks, even
 // if the prefix suggests data, as Laravel's cache prefix does.
 type namedSiblings struct {
-	byPrefix map[string][]string // by [dialect.SiblingPrefix]
+	byPrefix map[string][]string // the names, by the prefix that [dialect.SiblingPrefix] returns
 	taken    int                 // how many names takeDue has returned, at most maxIsolatedReads
 }
 
@@ -33,7 +33,8 @@ func (s *namedSiblings) add(name string) {
 	s.byPrefix[prefix] = append(names, name)
 }
 
-// takeDue removes and returns the names whose siblings are known to be locks by now.
+// takeDue removes and returns the stored names that should now be read, because other keys under the same prefix have
+// turned out to be locks. All calls together return at most maxIsolatedReads names.
 func (s *namedSiblings) takeDue(of *dialect.Libraries) (due []string) {
 	for prefix, names := range s.byPrefix {
 		if len(names) > maxNamedSiblings || of.SiblingTTL == nil || of.SiblingTTL(names[0]) == 0 {

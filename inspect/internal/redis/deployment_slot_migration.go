@@ -59,8 +59,8 @@ func (srv *server) Departed(ctx context.Context, slots []int) (map[int]string, e
 	return departed, nil
 }
 
-// readStayingSlots marks the slots that a server imports, or owns and does not migrate.
-// It returns nil without a usable reply to CLUSTER NODES.
+// readStayingSlots parses a reply to CLUSTER NODES. The result is true at the index of each slot that the server is
+// importing, and of each slot that it owns and is not migrating away. It is nil if the reply is unusable.
 func readStayingSlots(nodes *redis.Cmd) []bool {
 	if nodes == nil {
 		return nil
@@ -105,7 +105,7 @@ func (srv *server) keyInSlot(slot int) string {
 	return key
 }
 
-// slotTags has for each slot a number that hashes to it.
+// slotTags has, for each cluster slot, a number N for which keys with the hash tag {N} belong to that slot.
 var slotTags = sync.OnceValue(func() []int32 {
 	tags := make([]int32, node.SlotCount)
 	for n, missing := 1, len(tags); missing > 0; n++ {

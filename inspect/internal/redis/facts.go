@@ -213,7 +213,8 @@ var settingNames = []string{
 	"maxmemory-policy", "save", "stop-writes-on-bgsave-error", "min-replicas-to-write", "notify-keyspace-events",
 }
 
-// clearSettings resets the facts that are read only when the settings are due.
+// clearSettings resets the facts that are read only together with the server's settings (CONFIG GET), and so less often
+// than INFO.
 func clearSettings(f *evidence.Facts) {
 	f.Eviction = ""
 	f.Notifies = false
@@ -237,8 +238,9 @@ func (srv *server) completeFacts(ctx context.Context, c *cost, f *evidence.Facts
 		f.Marker.Obstacle = (*evidence.Obstacle)(lockcore.ParseObstacle(obstacle))
 	}
 	if srv.mayBeQuarantinedAlone(f) {
-		// The marker is reported only if the server's current process is still in quarantine. A marker from before the
-		// last restart does not show whether the next client will start a new quarantine.
+		// The marker is the key in which package lockcore records a quarantine: the time after a restart in which the
+		// server grants no locks. It is reported only if it is from the server's current process and the quarantine has
+		// not ended. An older marker does not show whether the next client will start a new quarantine.
 		m := readMarker(srv.readOwnKey(ctx, c, lockcore.SingleMarkerKey(srv.Prefix)))
 		if m.Run == f.RunID && f.Clock.Known && m.Until.After(f.Clock.Server) {
 			f.Marker = m

@@ -36,7 +36,7 @@ func (c *countsByName) add(name string, n int64) {
 	(*c)[name] += n
 }
 
-// beyond subtracts the other counts from c, and returns the results that are above zero.
+// beyond returns, for each name, the count in c minus the counts in all of others. Only results above zero are kept.
 func (c countsByName) beyond(others ...countsByName) (rest countsByName) {
 	for name, n := range c {
 		for _, other := range others {

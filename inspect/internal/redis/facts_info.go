@@ -198,8 +198,8 @@ func readFlushes(reply any) evidence.Maybe[evidence.Flushes] {
 // lineage is the replication history in INFO.
 type lineage struct {
 	inherited   string // the replication id under which the data was written before, "" for none
-	neverSynced bool   // no byte has come from a primary; reported from Redis 7 on
-	forked      int64  // the offset at which the present id begins
+	neverSynced bool   // the server has received no byte from a primary; only Redis 7 and later report this
+	forked      int64  // the replication offset at which the current replication ID has replaced the inherited ID
 	backlog     int64  // the offset at which the backlog begins
 }
 
@@ -218,10 +218,10 @@ func (l *lineage) read(name, value string) {
 	}
 }
 
-// wasReplica reports whether a primary was promoted, rather than restarted. An inherited replication ID is not enough:
-// from Redis 7 on, a primary that restarts from its own snapshot has such an ID too.
-// The server must also have received data from a primary. CONFIG RESETSTAT clears the count of those bytes, so a
-// backlog that starts before the current replication ID is accepted as proof too.
+// wasReplica reports whether a primary used to be a replica and was promoted, rather than restarted. A promoted server
+// has an inherited replication ID, but from Redis 7 on, so does a primary that restarts from its own snapshot.
+// A second sign is therefore required. Either INFO counts bytes received from a primary, or the replication backlog is
+// older than the current replication ID. The backlog is needed because CONFIG RESETSTAT clears the count of bytes.
 func (l *lineage) wasReplica() bool {
 	hasOlderBacklog := 0 < l.backlog && l.backlog < l.forked
 	return l.inherited != "" && (!l.neverSynced || hasOlderBacklog)

@@ -12,7 +12,8 @@ import (
 	"dlock/lockcore/node"
 )
 
-// These limit the misses of a pass: keys that are read and turn out to be data. Locks do not count.
+// A miss is a key that the filter reads and that turns out to be application data rather than a lock. These constants
+// limit the misses and other reads of one pass.
 const (
 	// The first missesFree misses are allowed whatever their names. After that, a key is read only if its family (names
 	// that differ only in IDs) has had fewer than missesOfFamily misses, so that a million sessions cannot use up the
@@ -44,7 +45,9 @@ type keyFilter struct {
 	earlierData *store.NameSet // the previous value of the field data, or nil
 	skipped     *store.NameSet // keys that were left out because of their TTL, without a read
 	forbidden   *store.NameSet // keys that are named like locks, but denied by the ACL
-	surplus     *store.NameSet // keys in data that are possible locks, but exceed the bounds of [possibleLocks]
+	// Of the keys in the field data, surplus has the possible locks that got no row, because too many possible locks
+	// are listed already.
+	surplus *store.NameSet
 	// readAsFollowed has the keys that were read while their group was followed, and proved not to be locks even by the
 	// more lenient rule for such groups. They are not read again for that reason.
 	readAsFollowed *store.NameSet
@@ -53,15 +56,21 @@ type keyFilter struct {
 	samples map[string]evidence.Sample
 
 	// These fields are reset for each pass.
-	misses    map[uint64]int // the misses by family and by wide group, see [nameGroups]
+	// misses counts the keys that were read and proved to be data, for each set of similar names in [nameGroups].
+	misses    map[uint64]int
 	missed    [ranks]int
 	idleReads int
-	idle      map[uint64]int // idleReads by family and by first word
-	unread    int            // names that were skipped because of the limits on misses and idle reads
-	denied    int            // names that are in forbidden
-	omitted   int            // names that are in surplus
-	reads     map[string]int // the reads by group; nil unless maxGroupReads applies
-	capped    int            // names that were skipped because of maxGroupReads or [otherLocks]
+	// idle breaks idleReads down by the names' family, and by their first word.
+	idle map[uint64]int
+	// unread counts the names that were not read, because the pass had reached a limit such as missesOfFamily or
+	// maxIdleReads.
+	unread  int
+	denied  int            // how many keys of this pass the ACL denies; the field forbidden has their names
+	omitted int            // how many possible locks of this pass got no row; the field surplus has their names
+	reads   map[string]int // the reads by group; nil unless maxGroupReads applies
+	// capped counts the names that were skipped because their group had reached maxGroupReads, or because a Watch for
+	// one key already had enough other locks.
+	capped int
 }
 
 // begin resets the counts for a new pass.
@@ -108,8 +117,9 @@ type candidate struct {
 	nameGroups
 	name string
 	rank rank
-	// firstOfFamily says that the pass has had missesFree misses, but none in this name's family. Only such a name
-	// counts towards the limits of its wide groups, see familiesPerWideGroup.
+	// firstOfFamily says that this is the first name of its family to be read after the pass has used up its missesFree
+	// unrestricted misses. familiesPerWideGroup limits families rather than keys, so only such a name counts towards
+	// it.
 	firstOfFamily bool
 	followed      bool // its group is followed
 	// passedOver says that earlier passes would have left the key out. It may thus have existed for long, and must not
@@ -117,8 +127,8 @@ type candidate struct {
 	passedOver bool
 }
 
-// admit reports whether the limits on misses allow reading a key. If so, it counts the key as a miss in advance.
-// filterByValue takes that back if the key proves to be a lock.
+// admit reports whether a key may be read, given how many keys with similar names were read and proved to be data
+// (misses). If so, it counts the key as a miss in advance. filterByValue undoes the count if the key is a lock.
 func (s *keyFilter) admit(one *candidate, of *dialect.Libraries) bool {
 	bounded := s.missed[unhinted]+s.missed[hinted]+s.missed[calledLock] >= missesFree
 	misses := s.misses[one.family]
@@ -155,7 +165,7 @@ func (s *keyFilter) admitInGroup(one *candidate) bool {
 	}
 	group := dialect.GroupOf(one.name)
 	if s.reads[group] >= maxGroupReads {
-		s.count(one, -1) // the key is not read, so it is no miss
+		s.count(one, -1) // undoes the miss that admit has counted in advance, since the key will not be read
 		s.capped++
 		return false
 	}
@@ -239,8 +249,8 @@ func (srv *server) filterKeys(ctx context.Context, c *cost, scan *scanState, nam
 
 func (s *keyFilter) wasListed(name string) bool { return s.before != nil && s.before.Has(name) }
 
-// wasLeftOut reports whether recent passes have skipped a name as data. The key may then have existed although those
-// passes did not list it.
+// wasLeftOut reports whether a recent pass has taken a key for application data, and so has not listed it. Such a key
+// may have existed for long, and is not new just because it is listed for the first time.
 func (s *keyFilter) wasLeftOut(name string) bool {
 	return s.data.Has(name) || s.earlierData != nil && s.earlierData.Has(name)
 }
@@ -249,7 +259,8 @@ func (s *keyFilter) mayReadAsFollowed(name string) bool {
 	return !s.readAsFollowed.Has(name) && !s.forbidden.Has(name)
 }
 
-// admitIdle reports whether a key with a long TTL or none may be read, and counts it if so.
+// admitIdle is called for a key whose name does not suggest a lock, and whose TTL is long or missing. It reports
+// whether the limits on such reads (see maxIdleReads) allow reading the key, and counts the read if so.
 func (s *keyFilter) admitIdle(one *candidate) bool {
 	const firstWord = 2 // an index into nameGroups.wideGroups
 	wideGroup := one.wideGroups[firstWord]
@@ -263,7 +274,8 @@ func (s *keyFilter) admitIdle(one *candidate) bool {
 	return true
 }
 
-// filterByTTL drops the keys that are not worth reading. PTTL does not reset the idle time.
+// filterByTTL sends PTTL, which does not reset the idle time, for the candidates whose names do not suggest a lock. It
+// drops such a key if PTTL fails, or if the TTL is long or missing and admitIdle allows no further read.
 func (srv *server) filterByTTL(ctx context.Context, c *cost, s *keyFilter, candidates []candidate) ([]candidate, error) {
 	b := srv.batch()
 	ttls := make([]*redis.Cmd, len(candidates))
@@ -281,10 +293,12 @@ func (srv *server) filterByTTL(ctx context.Context, c *cost, s *keyFilter, candi
 		if one.rank == unhinted {
 			ms, err := ttls[n].Int64()
 			idle := ms == -1 || clampTTL(ms) > dialect.LeaseMost
-			_, migrating := node.Redirected(err) // reading the key follows the redirect
+			// MOVED or ASK is not a failure here, since the later read of the value follows the redirect.
+			_, migrating := node.Redirected(err)
 			failed := err != nil && !migrating
 			if failed || idle && !s.admitIdle(&one) {
-				s.unread++ // it may be a lock without a TTL
+				// The skipped key is counted as unread, since it could still be a lock, such as a lock without a TTL.
+				s.unread++
 				s.skipped.Add(one.name)
 				continue
 			}
@@ -389,7 +403,8 @@ func isDenied(s *evidence.Sample) bool {
 	return s.Barred || s.Presence == evidence.Forbidden && !redirected
 }
 
-// attachSamples makes the samples taken while filtering the previous samples of their keys.
+// attachSamples hands over the samples that the filter has taken: each becomes the previous sample (Before) in its
+// key's question. The filter then forgets them.
 func (s *keyFilter) attachSamples(about []store.Question) {
 	if len(s.samples) == 0 {
 		return

@@ -13,7 +13,8 @@ import (
 type scannedNames struct {
 	names  []string
 	counts map[uint64]int // by family and by first word
-	// keptUntil is when the names are dropped, unless the first pass is still running.
+	// keptUntil is the time at which the stored names are dropped. They are kept longer if the first pass has not
+	// ended.
 	keptUntil time.Time
 }
 

@@ -28,7 +28,8 @@ func groupsOf(name string) nameGroups {
 			word = mix(word, uint64(name[i]))
 			hex = hex && name[i]|0x20 <= 'f'
 		}
-		// The letters of order17 are a word; those of x7Kq and of a UUID are not.
+		// This decides whether a run of letters is a word or part of an ID. In order17, "order" is a word. The letters
+		// in x7Kq or in a UUID are part of an ID.
 		n := i - from
 		longWord := n >= 4 && !hex
 		shortWord := n > 0 && n < 4 && !digit(i)

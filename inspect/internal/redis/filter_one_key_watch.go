@@ -26,7 +26,7 @@ const (
 type otherLocks struct {
 	subject   string
 	family    uint64
-	exempt    []string // globs
+	exempt    []string // globs of the keys that are always kept, whatever the limits
 	libraries *dialect.Libraries
 
 	mu sync.Mutex

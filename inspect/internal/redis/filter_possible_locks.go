@@ -10,7 +10,8 @@ import (
 
 // A plain SETNX lock has a word such as lock in its name, any value, and no TTL. It blocks its clients forever once its
 // holder dies, but a flag such as user:7:lock looks the same. A search therefore lists such keys as possible locks.
-// These constants bound them: in all, and among similar names (see [nameGroups]).
+// These constants limit how many possible locks are listed: in all, among loosely similar names (a wide group of
+// [nameGroups]), and among names that differ only in IDs (a family).
 const maxPossible, maxPossibleOfWideGroup, maxPossibleOfFamily = 50, 10, 3
 
 // possibleLocks has the possible locks that are listed. All nodes share it, so that they choose the same keys. It is
@@ -45,7 +46,7 @@ func (srv *server) mayListPossible(name string, s *evidence.Sample) bool {
 	return s.Reading.Type() == "string" && srv.of.libraries.Suggests(name)
 }
 
-// admit adds a key if the bounds allow it.
+// admit lists a key as a possible lock, unless too many are listed already. It reports whether the key is listed.
 func (l *possibleLocks) admit(foundBy *server, one *candidate) bool {
 	return l.add(foundBy, one, notSampled)
 }
@@ -92,7 +93,8 @@ func (l *possibleLocks) hasRoomFor(added possibleLock) bool {
 	return ofSearch < maxPossible && ofWideGroup < maxPossibleOfWideGroup && ofFamily < maxPossibleOfFamily
 }
 
-// dropMissing removes a node's keys that its last pass has not found again. found is nil before the first pass.
+// dropMissing removes the possible locks that this node had found, and that are not in found, the keys of the node's
+// last pass. It does nothing if found is nil, as it is before the first pass.
 func (l *possibleLocks) dropMissing(node *server, found *store.NameSet) {
 	if found == nil {
 		return
@@ -114,8 +116,8 @@ func (l *possibleLocks) dropMissing(node *server, found *store.NameSet) {
 	}
 }
 
-// dropSampled removes the possible locks of spot checks when a scan of all keys begins. That scan finds these keys
-// itself, and must classify them as it does other keys with similar names.
+// dropSampled removes the possible locks that spot checks have listed. It is called when a scan with the glob * begins.
+// That scan finds these keys itself, and must classify them as it does other keys with similar names.
 func (l *possibleLocks) dropSampled() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

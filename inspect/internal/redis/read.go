@@ -44,11 +44,13 @@ type question struct {
 	idle                                  *redis.Cmd
 	value, get, kind, size, memory, items *redis.Cmd
 
-	lastTouch      time.Time // the last access, according to the idle time
-	read           bool      // the value is to be read
-	idleIsOptional bool      // the idle time is kept only if it shows an access, see idleSinceOwnRead
-	// hasItsTurn says that no user is looking at the lock, and that this is one of the occasional polls that check the
-	// lock for waiters.
+	lastTouch time.Time // when the key was last accessed, computed from its idle time
+	read      bool      // the value is to be read
+	// idleIsOptional says that the idle time is read only to detect waiting clients. It is then left out of the sample
+	// if it shows no new access, see idleSinceOwnRead.
+	idleIsOptional bool
+	// hasItsTurn applies to a lock that no user is looking at. Most polls read only the TTL of such a lock. hasItsTurn
+	// is true in the occasional poll that also reads its idle time, to detect waiting clients.
 	hasItsTurn  bool
 	untyped     bool // the key is not known to be a string, so TYPE is to be sent
 	typeChanged bool
@@ -57,8 +59,8 @@ type question struct {
 	length, bytes int64
 	extras        extraQueries
 	idleIsRecent  bool  // the idle time was not queried, since Before has a recent enough value
-	plain         bool  // no idle time is wanted
-	once          bool  // see sampleOptions
+	plain         bool  // only the key's TTL and value are read, and not its idle time
+	once          bool  // the caller reads the key for a one-time result and does not poll, see sampleOptions.once
 	early         bool  // the value is read in the same round trip as the TTL
 	decoded       bool  // the value was just decoded, rather than reused from another sample
 	moved         error // the MOVED or ASK reply for the key
@@ -82,7 +84,7 @@ type firstCommands struct {
 	later *redis.Cmd // the same GETRANGE as value, for use in a later round trip
 }
 
-// about prepares the commands for another key.
+// about makes the reusable commands refer to key, and clears their errors from the previous use.
 func (c *firstCommands) about(key string) {
 	c.key = key
 	if c.pttl == nil {
@@ -101,7 +103,7 @@ type sampleOptions struct {
 	// keys is the total number of keys that a Watch polls, if this call gets only a part of them. The larger it is, the
 	// less often unchanged values are read again.
 	keys int
-	// quiet leaves out the companions and idle times that a poll can do without.
+	// quiet skips the optional reads: the locks' companions, and most idle times that would only show waiting clients.
 	quiet bool
 	// plain reads only the TTLs and values of new keys, in one round trip.
 	plain bool
@@ -267,7 +269,8 @@ func (srv *server) queryTTLs(ctx context.Context, c *cost, questions []*question
 		if q.planIdleTime(detailed, shuffle) && idle {
 			q.queryIdle(b)
 		}
-		if q.early { // after the idle time, which it may reset
+		// GETRANGE is sent after OBJECT IDLETIME, since reading the value may reset the idle time.
+		if q.early {
 			b.add(q.first.value)
 			early++
 		}
@@ -319,14 +322,16 @@ func (srv *server) queryTTLs(ctx context.Context, c *cost, questions []*question
 	return nil
 }
 
-// planIdleTime reports whether the first round trip is to read a key's idle time. shuffle differs in each poll.
+// planIdleTime reports whether the first round trip is to read a key's idle time. shuffle is a number that differs in
+// each poll, and selects the keys whose idle times are read at random.
 func (q *question) planIdleTime(detailed bool, shuffle uint32) bool {
 	mayBlock := q.Known && q.Before.Life >= blockingTTL
 	isAmongFew := detailed && q.keys <= fewKeys && !q.waitsForItsTurn()
 	mayHaveWaiters := (detailed || mayBlock) && q.Before.Active()
 	inEachPoll := isAmongFew || mayHaveWaiters || q.once
-	// If there are too many keys for all idle times, each poll reads the idle times of a few, to detect waiters. The
-	// keys are drawn at random: a fixed rotation could always pick a key in just those polls that do not read it.
+	// A poll of very many keys cannot read all idle times. To detect waiting clients, it reads those of a few keys,
+	// chosen at random. Not every poll includes every key, so with a fixed rotation a key's turn could always fall on a
+	// poll that leaves the key out.
 	isDrawn := q.hasItsTurn || (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
 	isCheckedAtRandom := !detailed && mayBlock && !inEachPoll
 	q.idleIsOptional = isCheckedAtRandom && isDrawn
@@ -392,7 +397,8 @@ func (srv *server) followRedirects(ctx context.Context, c *cost, questions []*qu
 		if q.moved == nil {
 			continue
 		}
-		// MOVED may be followed by ASK, if the slot's new owner is already passing it on.
+		// After a MOVED, a further redirect is followed only if it is an ASK (r.Once). That happens if the slot's new
+		// owner is already migrating the slot to a third server.
 		if r, ok := srv.node.Redirected(q.moved); ok && (r.Once || !srv.redirected) {
 			there[r] = append(there[r], q)
 		}

@@ -35,7 +35,8 @@ func (srv *server) decideRead(q *question) {
 	if needsRead || srv.mayHaveBecomeReadable(b, q.Sample.Sent()) {
 		q.read = true
 		if q.idle == nil {
-			// The idle time is read with the value.
+			// The idle time was not queried in this poll yet. It will be queried in the same round trip as the value,
+			// so the old idle time is cleared.
 			s.Idle = 0
 			s.Touched = nil
 			s.IdleAsked = false
@@ -76,7 +77,8 @@ func postponesRead(q *question) bool {
 	}
 
 	isQuiet := now.Sub(q.lastTouch) >= quietTime
-	// If the idle time is not read in each poll, an access is noticed too late to read right after it.
+	// wasQuiet allows a read right after a client's access that has ended an idle period. That needs the idle time from
+	// each poll, since the access would otherwise be noticed too late.
 	wasQuiet := !q.hasRareIdleTimes() && untouchedFor(b) >= quietBeforeAccess
 	longest := blindRereadInterval
 	if expiryShowsNewHolder(b) {
@@ -91,11 +93,12 @@ func untouchedFor(s *evidence.Sample) time.Duration {
 }
 
 // waitsForItsTurn reports whether this poll needs only the TTL of a lock. That is so if no user is looking at the lock,
-// a new holder would show in its TTL, and this poll does not check it for waiters.
+// a new holder would show in its TTL, and this is not one of the occasional polls that read its idle time.
 func (q *question) waitsForItsTurn() bool { return q.hasRareIdleTimes() && !q.hasItsTurn }
 
-// hasRareIdleTimes reports whether a key's idle time is not read in each poll, but only in the polls with hasItsTurn,
-// or after an access was seen.
+// hasRareIdleTimes reports whether most polls skip a key's idle time. That is so for a lock that no user is looking at,
+// if a new holder would show in its TTL. The idle time is then read only now and then (see hasItsTurn), or after a
+// client has accessed the key.
 func (q *question) hasRareIdleTimes() bool {
 	return q.Background && q.Known && expiryShowsNewHolder(&q.Before)
 }
@@ -111,7 +114,9 @@ func mayBeRewritten(q *question) bool {
 		return false
 	}
 	sinceRead := q.Sample.Sent().Sub(b.ReadAt())
-	if expiryShowsNewHolder(b) { // only SET with KEEPTTL changes the holder without the expiry
+	// Here a new holder usually shows as a new expiry, so an access alone leads to a read less often. The exception is
+	// a holder that writes the key by SET with KEEPTTL.
+	if expiryShowsNewHolder(b) {
 		return !b.ExpectsRead(q.lastTouch) && (b.Gap == 0 || sinceRead >= 2*blindRereadInterval)
 	}
 	return !b.ExpectsRead(q.lastTouch) || sinceRead >= blindRereadInterval

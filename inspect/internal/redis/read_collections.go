@@ -21,7 +21,7 @@ type collectionCommands struct {
 	page  string // reads one page, whatever the size
 	// bounded means that whole takes a range. Otherwise whole is sent only for small collections.
 	bounded bool
-	// pairs means that each item has a value or a score.
+	// pairs means that the reply has two elements for each item: its name, and then its value or score.
 	pairs bool
 }
 
@@ -44,7 +44,8 @@ func (srv *server) querySize(ctx context.Context, c *cost, questions []*question
 			q.size = b.ask(ctx, size, q.Key)
 		}
 		if srv.allowed("MEMORY") {
-			// Sample every item that would be read: one large field may hide among many small ones.
+			// MEMORY USAGE estimates a collection's size from a few items. SAMPLES makes it measure as many items as
+			// would be read, since one large item may hide among many small ones.
 			q.memory = b.ask(ctx, "memory", "usage", q.Key, "samples", dialect.MaxItems)
 		}
 	}
@@ -95,7 +96,8 @@ func (srv *server) number(q *question, command string, cmd *redis.Cmd, at *evide
 	return n
 }
 
-// queryItems reads the collections, and the server's clock to compare their deadlines with.
+// queryItems reads the items of the collections. It also reads the server's clock, since some libraries store each
+// holder's expiry time in an item.
 func (srv *server) queryItems(ctx context.Context, c *cost, questions []*question) error {
 	var rest []*question
 	for _, q := range questions {
@@ -190,7 +192,8 @@ func (srv *server) queryItemsOf(ctx context.Context, c *cost, questions []*quest
 	return nil
 }
 
-// whyUnread names the rejected commands that read a type.
+// whyUnread returns the message for a collection of the type kind that could not be read. The message names the
+// commands for that type that the server rejects.
 func (srv *server) whyUnread(kind string) string {
 	how := collections[kind]
 	rejected := slices.DeleteFunc([]string{how.size, how.whole, how.page}, srv.allowed)
@@ -212,7 +215,9 @@ func (srv *server) readItems(q *question, command string, member *redis.Cmd, e d
 		srv.recordRejection(command, err)
 		why := commandError(command, err)
 		if command == how.page && !srv.allowed(how.whole) {
-			why = srv.whyUnread(q.collection) // the paged read was only the fallback
+			// The failed command was only a substitute for how.whole, which the server rejects. The message names each
+			// rejected command.
+			why = srv.whyUnread(q.collection)
 		}
 		srv.keep(q, &evidence.Reading{Content: evidence.Unread, Err: why}, q.collection, at)
 		q.Sample.Barred = node.Classify(err) == node.Forbidden && !refusesCommand(err)

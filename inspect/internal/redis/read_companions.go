@@ -106,7 +106,8 @@ func (srv *server) readTypeOrValue(asked *redis.Cmd) dialect.Entry {
 	}
 }
 
-// companionCacheAge is how long a confirmed companion is not checked again.
+// companionCacheAge is how long dlock remembers that a key is a companion, before it reads the key again to confirm
+// that.
 const companionCacheAge = 5 * time.Minute
 
 // companionCache has the keys that were confirmed to be companions. The whole set is discarded after companionCacheAge.

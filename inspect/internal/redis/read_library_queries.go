@@ -24,7 +24,7 @@ type extraQueries struct {
 // answer is one of the [extraQueries] with its reply. Several locks may share an answer to a PUBSUB query.
 type answer struct {
 	words   []string
-	command string     // the command's name in server.refused
+	command string     // the name under which a rejection is recorded, such as "PUBSUB NUMSUB"
 	cmd     *redis.Cmd // nil if the server does not permit the command
 }
 
@@ -49,7 +49,8 @@ func (srv *server) addExtraQueries(ctx context.Context, b *batch, about *evidenc
 	return q
 }
 
-// question adds one query to a batch, unless it is a PUBSUB query that is already there.
+// question adds the command in words to a batch, and returns the answer that will hold its reply. If the batch already
+// has the same PUBSUB command, it returns that command's answer instead.
 func (srv *server) question(ctx context.Context, b *batch, words []string) *answer {
 	last := words[len(words)-1]
 	if same := b.pubsub[last]; same != nil && slices.Equal(same.words, words) {
@@ -109,8 +110,9 @@ func (srv *server) applyExtras(q *question) {
 	if len(q.extras.answers) == 0 || about != q.Sample.Reading {
 		return
 	}
-	// hasNoExtras says that the reading contains nothing from earlier replies to these queries. Either it was just
-	// decoded, or its library is still ambiguous, which shows that earlier replies have added nothing.
+	// hasNoExtras says that no earlier reply to the extra queries has changed the lock's reading. That is so if the
+	// value was just decoded. It is also so if the value still fits several libraries, since a useful reply would have
+	// shown which library wrote it.
 	hasNoExtras := q.decoded || q.read && about.Ambiguous()
 	if hasNoExtras && len(q.extras.answers) == 1 && q.extras.answers[0].noSubscribers() {
 		return // a plain lock without waiters, whose reading needs no update
@@ -153,7 +155,8 @@ func (srv *server) applyExtras(q *question) {
 	q.Sample.Beside = evidence.BesideOf(extra)
 }
 
-// plain converts a reply to the types that [dialect.Curious] is guaranteed to get.
+// plain converts a reply so that it consists only of nil, int64, string, error and []any. Those are the types that a
+// library format ([dialect.Curious]) expects. A value of any other type becomes a string.
 func plain(reply any) any {
 	switch v := reply.(type) {
 	case nil, int64, string, error:

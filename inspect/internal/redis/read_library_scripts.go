@@ -87,7 +87,8 @@ func (srv *server) readScripts(cmd *redis.Cmd) func(library string) bool {
 	return dialect.Ran(known)
 }
 
-// narrow narrows down the library by the cached result of SCRIPT EXISTS.
+// narrow takes a decoded value that may fit several libraries, and narrows the candidates down by which libraries' Lua
+// scripts the server had at the last SCRIPT EXISTS. Without such a result it returns d unchanged.
 func (srv *server) narrow(d dialect.Decoded) dialect.Decoded {
 	srv.mu.Lock()
 	ran := srv.scripts.ran
@@ -144,7 +145,8 @@ func (srv *server) needsScripts(ctx context.Context, c *cost) evidence.Scripting
 	verdict, err := ask("acl", "dryrun", user, "set", srv.Prefix+"x", "x")
 	switch {
 	case node.Classify(err) == node.Refused:
-		// Redis before 7.0 has no DRYRUN. There a user who may run ACL is an administrator.
+		// Redis before 7.0 has no ACL DRYRUN. There, a user who may run ACL WHOAMI is an administrator and is assumed
+		// to be allowed SET, so the denial of scripts matters.
 		return evidence.ScriptsDenied
 	case err != nil:
 		return evidence.ScriptsUnsettled

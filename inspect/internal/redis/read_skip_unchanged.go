@@ -37,7 +37,8 @@ type unchangedKeys struct {
 	redirected time.Time
 }
 
-// newUnchangedKeys is called after the search of a poll. began is the start of that search.
+// newUnchangedKeys collects what this poll's scan and tracking have shown about unchanged keys. It is called after the
+// scan, which started at began. written has the keys that tracking has reported since the time lastDrained.
 func (srv *server) newUnchangedKeys(
 	s *scanState, f *store.Find, began, lastDrained time.Time, written []string,
 ) *unchangedKeys {
@@ -60,13 +61,15 @@ func (srv *server) newUnchangedKeys(
 	return u
 }
 
-// answer fills in the sample of a key that is known to be unchanged, and reports whether it has. u may be nil.
+// answer fills in a key's sample without reading the key, if the key is known to be unchanged. It returns true if it
+// has filled in the sample. u may be nil.
 func (u *unchangedKeys) answer(a *store.Question) bool {
 	if u == nil || !a.Known || a.Fresh {
 		return false
 	}
-	// In a cluster, a missing key whose slot is migrating would be created on the destination server. This server's
-	// scan would not show that, so there the key is read unless the caller has marked it as Settled.
+	// A key that was missing (Ended) need not be read if the scan or tracking shows that it is still missing. A cluster
+	// is the exception: while the key's slot migrates, the key would be created on another server, unseen by this
+	// server's scan. There the read is skipped only if the caller relies on tracking for the key (Settled).
 	staysMissing := a.Ended && (a.Settled || u.server.of.topology != evidence.Cluster)
 	switch {
 	case (a.Settled || staysMissing) && u.isUnwritten(a):
@@ -91,7 +94,7 @@ func (u *unchangedKeys) isUnwritten(a *store.Question) bool {
 	return u.covers(a.Key, a.Before.Sent()) && a.Before.Sent().After(u.redirected)
 }
 
-// covers reports whether all writes of a key from some time on have been reported.
+// covers reports whether tracking would have reported every write of key since the time from.
 func (u *unchangedKeys) covers(key string, from time.Time) bool {
 	c := &u.scan.coverage
 	return !from.Before(c.since) && slices.ContainsFunc(c.prefixes, func(prefix string) bool {

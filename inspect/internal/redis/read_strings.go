@@ -98,7 +98,8 @@ func (srv *server) queryValue(ctx context.Context, c *cost, command string, ques
 	return nil
 }
 
-// queryIdle reads the idle time of a key whose value is about to be read, unless its idle time was already requested.
+// queryIdle adds OBJECT IDLETIME to the batch, for a key whose value is about to be read. It does nothing if this poll
+// has already queried the key's idle time.
 func (srv *server) queryIdle(b *batch, q *question) {
 	if q.idle == nil && !q.plain && srv.allowed("OBJECT") {
 		q.queryIdle(b)
@@ -146,8 +147,8 @@ func (q *question) markMissing(at *evidence.Trip) {
 	q.Sample.Asked = &evidence.Trip{Sent: q.Sample.Sent(), Received: at.Received}
 }
 
-// keepEntry stores a key's content in its sample. It reuses an equal reading instead of decoding
-// again.
+// keepEntry decodes a key's content and stores the reading in the key's sample. If the previous sample, or another
+// server's reading (q.Twin), has the same content, it reuses that reading instead of decoding again.
 func (srv *server) keepEntry(q *question, e dialect.Entry, at *evidence.Trip) {
 	q.Sample.Read = at
 	q.Sample.Barred = false
@@ -165,7 +166,8 @@ func (srv *server) keepEntry(q *question, e dialect.Entry, at *evidence.Trip) {
 	q.decoded = true
 }
 
-// keep stores a reading without content, which says why the key was not read.
+// keep stores r in the sample of a key whose content was not read. r has only the reason, such as a value that is too
+// large.
 func (srv *server) keep(q *question, r *evidence.Reading, kind string, at *evidence.Trip) {
 	r.Recognise(dialect.Entry{Key: q.Key, Type: kind}, srv.of.libraries)
 	q.Sample.Read = at
@@ -260,7 +262,7 @@ const (
 // replySize is the recent history of one command's replies.
 type replySize struct {
 	size int // average bytes per reply
-	last int // replies in the last round trip
+	last int // how many replies to the command the last round trip had
 }
 
 // batchSize is how many values to read in one round trip, given the size of recent values. A reply to GET can have any

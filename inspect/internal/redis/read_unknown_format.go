@@ -108,7 +108,8 @@ func (r *rawReader) has(name string) bool {
 	return slices.ContainsFunc(r.raw.Entries, func(e dialect.RawEntry) bool { return e.Name == name })
 }
 
-// add ignores a reply that is no string, as for an entry that does not exist.
+// add appends an entry with this name, and with the reply as its value. It skips a name that was added before, and a
+// reply that is not a string, such as the nil for a missing entry.
 func (r *rawReader) add(name string, reply any) {
 	value, exists := reply.(string)
 	if exists && !r.has(name) {
@@ -155,7 +156,8 @@ func (r *rawReader) readCollection(ctx context.Context) {
 	isSmall := r.raw.Length <= count
 	_, isMasked := dialect.Masked(r.raw.Picked)
 	lists := !r.Raw.Only || isMasked
-	// A small collection is read whole. Lookups of single entries need commands that a read-only user may lack.
+	// A small collection is read whole even if only certain entries are wanted. Looking up single entries would need
+	// other commands, which the ACL may deny to a read-only user.
 	if isSmall || lists {
 		r.readPage(ctx, count, isSmall)
 	}
@@ -197,7 +199,9 @@ func (r *rawReader) readPage(ctx context.Context, count int64, isSmall bool) {
 }
 
 func (r *rawReader) readList(ctx context.Context, count int64, isSmall bool) {
-	const lookups = 8 // few, since each lookup searches the list for duplicates
+	// Of a long list only a few elements are looked up, since each lookup makes the server search the list for
+	// duplicates.
+	const lookups = 8
 	if !isSmall {
 		count = min(count, lookups)
 	}

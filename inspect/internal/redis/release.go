@@ -20,8 +20,10 @@ func (srv *server) Release(ctx context.Context, a evidence.Action) (dialect.Effe
 func (srv *server) scripter(ctx context.Context) redis.Scripter {
 	switch {
 	case srv.of.topology == evidence.Cluster:
-		return srv.of.nodes[0].Client() // follows the slot if it has moved
-	case ctx.Done() == nil: // a shared round trip uses one caller's ctx, whose cancellation would fail all
+		return srv.of.nodes[0].Client() // the cluster's client, which follows a redirect if the key's slot has moved
+	// Concurrent releases share a round trip only if ctx cannot be canceled. The round trip runs with one caller's ctx,
+	// so canceling that ctx would make the other callers' releases fail too.
+	case ctx.Done() == nil:
 		return pipelinedScripts{srv.node.Client(), srv}
 	}
 	return srv.node.Client()
@@ -90,7 +92,7 @@ func sendOnce(ctx context.Context, client redis.UniversalClient, cmds []*redis.C
 	}
 	pipe := client.Pipeline()
 	for _, cmd := range cmds {
-		_ = pipe.Process(ctx, cmd) // only queues it
+		_ = pipe.Process(ctx, cmd) // only queues cmd; Exec sends it
 	}
 	_, err := pipe.Exec(ctx)
 	for _, cmd := range cmds {

@@ -108,8 +108,8 @@ func (w *keyWatch) Release(ctx context.Context, a evidence.Action) (dialect.Effe
 	return effect, err
 }
 
-// transaction runs the first script in an open MULTI. A release sends further scripts only after the first has run and
-// failed. Those go to the ordinary client.
+// transaction runs the first Lua script of a release inside the MULTI that was already sent on conn. A release sends
+// further scripts only if the first has run and failed. Those scripts go to the embedded client, outside MULTI.
 type transaction struct {
 	redis.Scripter
 	conn    *redis.Conn

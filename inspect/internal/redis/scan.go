@@ -243,7 +243,7 @@ func (srv *server) networkTime(c *cost, request pageRequest) time.Duration {
 // keepLocks adds the locks among some names of the main pass to s.found. areLast says that the pass ends with them.
 func (srv *server) keepLocks(ctx context.Context, c *cost, s *scanState, names []string, areLast bool) error {
 	if s.shared {
-		names = s.seen.Missing(names) // skips what other nodes have found
+		names = s.seen.Missing(names) // drops the names that the scans of other nodes have already found
 	}
 	locks, err := srv.selectLocks(ctx, c, s, names)
 	if err != nil {

@@ -72,12 +72,13 @@ func inDatabase(ctx context.Context, n *node.Node, db int, commands ...[]any) ([
 	}
 	_, err := pipe.Exec(ctx)
 	if err != nil && slices.ContainsFunc(replies, func(c *redis.Cmd) bool { return c.Err() != nil }) {
-		err = nil // the errors of single commands stay in them
+		err = nil // the caller finds each command's error in replies
 	}
 	return replies, cmp.Or(selected.Err(), err)
 }
 
-// Locate lists the other databases that have some of these keys. PTTL touches no key.
+// Locate returns the server's other non-empty databases, each with those of the keys that exist in it (Found). It tests
+// the keys with PTTL, which does not reset their idle times.
 func (srv *server) Locate(ctx context.Context, keys []string) (found []evidence.Database) {
 	others := srv.otherDatabases()
 	if len(others) == 0 {
@@ -118,7 +119,7 @@ type databaseCounter struct {
 	done   <-chan struct{} // the Done channel of the context whose end closes node
 	scans  map[int]*databaseScan
 	retry  time.Time     // when to try again after a failure
-	denied bool          // the server has rejected a command; a refresh clears this
+	denied bool          // the server has rejected a command, so counting stops until the caller asks for a retry
 	rtt    time.Duration // the shortest round trip
 	costs  stall.ScanCosts
 }
@@ -126,7 +127,7 @@ type databaseCounter struct {
 // databaseScan is the state of one database's scan.
 type databaseScan struct {
 	pass
-	keys        int64 // in the database
+	keys        int64 // the number of keys in the database
 	found, last int   // the locks in this pass, and in the last complete pass
 	complete    bool
 	due         time.Time

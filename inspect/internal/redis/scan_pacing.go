@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// Up to a round trip of maxUntimed, the time of a reply shows the server's work well enough. Beyond that, jitter
-	// and the transfer hide the work, so SCAN is sent between two TIME commands.
+	// If a round trip takes at most maxUntimed, its duration is a good estimate of the server's time for a page. In a
+	// longer round trip, network delays hide the server's time. SCAN is then sent between two TIME commands.
 	maxUntimed = 2 * time.Millisecond
 	// A page (one SCAN) blocks the server, and should take at most 10 ms. pageTime is the target for sizing pages. It
 	// is below 10 ms, since the size is computed from the fastest recent page, and a typical page is slower.
@@ -39,8 +39,9 @@ const (
 	saturatedDivisor, cpuInterval = 3, 500 * time.Millisecond
 )
 
-// urgentBytes is the size of one server's page on a slow link while a user waits. The servers share urgentPageBytes, or
-// what the link delivers in one round trip if that is more. Smaller pages would leave a distant link idle.
+// urgentBytes is the most bytes that one server's page may have on a slow link, while a user waits for the scan. All
+// servers divide a total among them. The total is urgentPageBytes, or the bytes that the link can transfer during one
+// round trip if that is more, since smaller pages would leave the link to a distant server idle.
 func (srv *server) urgentBytes() int64 {
 	together := max(urgentPageBytes, int64(srv.shortestRTT()/slowLinkPerByte))
 	return min(urgentPageBytes, together/srv.of.serverCount())
@@ -82,24 +83,25 @@ func (r *recentPages) costPerKey() time.Duration {
 	return least
 }
 
-// allowance is what the passes of a scan may use at present.
+// allowance has the current limits on the load that a scan's passes put on the server and the network.
 type allowance struct {
-	share     float64       // of the server's time, for all passes together
+	share     float64       // the fraction of the server's time that all passes together may use
 	perPoll   time.Duration // the server time of one poll, 0 without polls
-	count     int64         // the usual COUNT
+	count     int64         // the COUNT of a page before any page's cost has been measured
 	pageBytes int64
 }
 
 // pacer sizes the pages of all passes of one scan, and spaces them. It is safe for concurrent use.
 type pacer struct {
 	server *server
-	// replaced says that the Watch has begun another scan. That ends the background readers of this one.
+	// replaced says that the Watch has begun a newer scan, with another pacer. The goroutines that fetch pages for this
+	// pacer's scan then stop.
 	replaced atomic.Bool
 
 	mu sync.Mutex
 	allowance
 	meter     linkMeter
-	free      time.Time // the earliest time at which the next page stays within the share
+	free      time.Time // when the next page may be sent without exceeding the scan's share of the server's time
 	cpu       cpuReading
 	cpuAsked  time.Time
 	saturated bool
@@ -136,8 +138,8 @@ func (p *pacer) request(of *pass) pageRequest {
 func (p *pacer) size(last *recentPages) int64 {
 	perKey := last.costPerKey()
 	count := min(int64(p.timePerPage()/perKey), pageGrowth*last.count, maxPageKeys)
-	// The usual COUNT is a lower bound here: for a page without TIME, a network delay looks like a slow server, and
-	// would shrink the pages needlessly.
+	// The starting COUNT, p.count, is a lower bound here. If a page was not measured with TIME, a network delay looks
+	// like a slow server, and would shrink the pages needlessly.
 	count = max(count, p.count)
 	count = min(count, last.count*p.bytesPerPage(last)/max(1, last.bytes))
 	count = max(count, p.server.ScanCount)
@@ -147,7 +149,8 @@ func (p *pacer) size(last *recentPages) int64 {
 	return count
 }
 
-// timePerPage is the server time up to which a page grows. A longer round trip makes a larger page worthwhile.
+// timePerPage is the server time that one page should take; COUNT is raised until a page takes that long. It grows with
+// the round-trip time, since fewer and larger pages save more time when the server is far away.
 func (p *pacer) timePerPage() time.Duration {
 	return min(pageTime, p.server.shortestRTT()/4, cmp.Or(p.perPoll, pageTime))
 }
@@ -236,7 +239,7 @@ func (p *pacer) estimate(pattern string, keys int64) passTime {
 	defer p.mu.Unlock()
 	perKey := scanCost
 	if pattern != allNames && pattern[0] == '*' {
-		perKey *= 2 // the server tries it at each position of a name
+		perKey *= 2 // a pattern that begins with * is tried at each position of a name
 	}
 	work := time.Duration(keys) * perKey
 	pages := keys / max(1, p.count, int64(p.timePerPage()/perKey))
@@ -309,8 +312,9 @@ func (s *scanState) pause(ctx context.Context) error {
 	return store.Sleep(ctx, debt)
 }
 
-// fetchPaced waits until the share allows the next page, and fetches it. It charges the expected server time before it
-// waits, so that concurrent passes take turns.
+// fetchPaced fetches the next page of a pass, after waiting long enough to keep the scan within its share of the
+// server's time. Before it waits, it reserves the page's expected server time with the pacer, so that the pages of
+// concurrent passes queue up behind this page.
 func fetchPaced(ctx context.Context, from *server, pace *pacer, of *pass) (*page, error) {
 	request := pace.request(of)
 	expected := time.Duration(request.count) * of.recent.costPerKey()
@@ -330,8 +334,8 @@ func fetchPaced(ctx context.Context, from *server, pace *pacer, of *pass) (*page
 	if err != nil {
 		return nil, err
 	}
-	// After a pause of this process, the page is not used to measure the link. The pause is subtracted from the round
-	// trip although data kept arriving during it, so the link would seem too fast.
+	// If dlock's own process was paused during the round trip, the page is not used to measure the network's speed. The
+	// pause was subtracted from the round trip although data kept arriving, so the network would seem too fast.
 	if stalled == 0 {
 		pace.measure(one)
 	}

@@ -21,8 +21,9 @@ type timedPass struct {
 	spent   time.Duration
 }
 
-// charge adds a pass, and returns the server time that decides when the next pass is due. keys is the size of the
-// database, or 0 if that is unknown.
+// charge records a finished pass, and returns the server time from which the pause before the next pass is computed.
+// For a small database that is the time of the fastest recent pass, and otherwise the time of this pass. keys is the
+// size of the database, or 0 if that is unknown.
 func (r *recentPasses) charge(last timedPass, keys int64) time.Duration {
 	if keys <= 0 || keys > smallKeyspace {
 		return last.spent

@@ -15,8 +15,8 @@ type pass struct {
 	running bool
 	started time.Time
 	pages   int64
-	visited int64         // about how many keys those pages went through
-	spent   time.Duration // of the server's time
+	visited int64         // about how many keys the server has examined for this pass so far
+	spent   time.Duration // the server time that this pass has used so far
 	recent  recentPages
 }
 
@@ -59,7 +59,8 @@ type pageRequest struct {
 	cursor  uint64
 	pattern string
 	count   int64
-	// timed puts TIME before and after the SCAN. On a slow link the round trip says little about the server's work.
+	// timed sends TIME before and after the SCAN, to measure how long the server works on it. On a slow link the
+	// duration of the round trip does not show that.
 	timed   bool
 	withCPU bool
 }
@@ -83,7 +84,8 @@ type page struct {
 	count     int64
 	bytes     int64
 	roundTrip time.Duration
-	// server is the server's part of the round trip. Unless timed is set, it includes the jitter.
+	// server is how long the server worked on the page. If timed is false, it is estimated from the round trip, and so
+	// includes random network delays.
 	server time.Duration
 	timed  bool
 	cpu    cpuReading
@@ -119,7 +121,8 @@ func (r pageRequest) read(replies []*redis.Cmd, roundTrip, network time.Duration
 		one.bytes += int64(len(name)) + nameFraming
 	}
 	if network > maxUntimed {
-		// The transfer of many names would look like a slow server.
+		// On a slow link, transferring many names takes time that would be mistaken for the server's work. The
+		// estimated transfer time is therefore subtracted, but not below the usual cost of a page with this COUNT.
 		usual := min(one.server, time.Duration(r.count)*scanCost)
 		one.server = max(usual, one.server-assumedLink(network).transferTime(one.bytes))
 	}

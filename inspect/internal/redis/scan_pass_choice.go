@@ -12,9 +12,9 @@ import (
 const (
 	// No matched pass is started if the main pass will end within soon, which is well within a run of dlock why.
 	soon = 8 * time.Second
-	// A [survey] only produces a hint, so its cost is bounded. It fetches all names only if the whole scan then takes
-	// at most surveyTime, or at most surveyDelay longer than without the survey. In a Watch it may instead fetch as
-	// many names as take the time of surveyNames names on a slow link.
+	// A [survey] only produces a hint, so its cost is bounded. It fetches all names if the whole scan then takes at
+	// most surveyTime. A one-time scan also does so if that adds at most surveyDelay. A Watch also does so if the
+	// database has at most surveyNames keys, or proportionally more on a fast link.
 	surveyTime, surveyDelay, surveyNames = 4 * time.Second, 2 * time.Second, 50_000
 	// surveyEvery is how often a Watch counts the locks that match no glob.
 	surveyEvery = time.Minute
@@ -69,7 +69,8 @@ func (s *scanState) canSurveyAllNames(keys int64) bool {
 	switch {
 	case withNames <= surveyTime:
 		return true
-	case s.isRepeated: // no user waits for the survey of a Watch
+	// A survey does not delay a Watch's first rows, so only the number of names to transfer is limited.
+	case s.isRepeated:
 		return keys <= s.pacer.link().scale(surveyNames)
 	}
 	return withNames-s.pacer.estimate(s.covering, keys).total() <= surveyDelay
@@ -145,8 +146,9 @@ func (srv *server) isWorthMatching(s *scanState, pattern string) bool {
 		return false
 	}
 
-	// All passes divide one share of the server's time among them, so the estimate for the matched pass is lengthened
-	// by what the main pass uses. shareInUse is below 1 if the network, rather than the share, limits the main pass.
+	// The main pass and the matched passes compete for the scan's share of the server's time, which slows each matched
+	// pass. shareInUse is the fraction of that share that the main pass uses. It is below 1 if the network is too slow
+	// for the main pass to use the whole share.
 	shareInUse := float64(main.byShare) / float64(max(1, main.total()))
 	matched := s.pacer.estimate(pattern, keysLeft)
 	matched.byShare += time.Duration(float64(matched.byShare) * shareInUse * float64(len(s.matched)))

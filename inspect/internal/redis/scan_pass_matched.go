@@ -109,8 +109,9 @@ func (srv *server) takeMatched(ctx context.Context, c *cost, s *scanState) (foun
 	return found, nil
 }
 
-// recordMatchedPass is called when m has ended. If m's pattern matches everything that the globs match, it advances
-// MatchBegan, the time since which a matching key must have existed to have been found for certain.
+// recordMatchedPass is called when the matched pass m has ended. If m's pattern matches every name that the globs
+// match, it moves s.MatchBegan forward to m.coversFrom. The scan is certain to have found each key that matches the
+// globs and has existed since s.MatchBegan.
 func (s *scanState) recordMatchedPass(m *matchedPass) {
 	coversGlobs := m.pattern != lockNames || areLockNames(s.patterns)
 	if coversGlobs && m.coversFrom.After(s.MatchBegan) {

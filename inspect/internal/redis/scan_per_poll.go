@@ -34,7 +34,9 @@ func (srv *server) discover(
 		s.wantsOnlyLocks = s.Passes == 0 && srv.OnlyLockNames != nil && srv.OnlyLockNames()
 		s.pacer.allow(srv.allowanceOf(s, f))
 		if s.Passes == 0 && srv.keyCount() > largeKeyspace {
-			s.survey.wanted = false // a user waits for the first pass, and the survey can follow
+			// Counting the names outside the globs would slow the first pass, which a user waits for. A later pass
+			// counts them.
+			s.survey.wanted = false
 		}
 	}
 
@@ -117,7 +119,8 @@ func (srv *server) readFirstFacts(ctx context.Context, c *cost) error {
 	if err := srv.refreshFacts(ctx, c); err != nil {
 		return err
 	}
-	// That round trip included connecting, so the clock is read again at the end of the poll.
+	// The round trip above included connecting, which makes its reading of the server's clock inexact. Setting
+	// connectedAt to just after the facts' time makes this poll read the facts again at its end.
 	srv.mu.Lock()
 	defer srv.mu.Unlock()
 	srv.connectedAt = srv.facts.At.Add(1)

@@ -31,11 +31,11 @@ func (r *pageReader) isRunning() bool { return r.pages != nil }
 // hasFailed reports whether no page has arrived since the last failure.
 func (r *pageReader) hasFailed() bool { return r.pause > 0 }
 
-// readerJob is what the readers of one scan have in common.
+// readerJob has the settings that all [pageReader] goroutines of one scan share.
 type readerJob struct {
 	pacer   *pacer
 	runID   string        // of the server that the cursors are from, "" if it is unknown
-	maxIdle time.Duration // a reader ends if no page is taken for so long
+	maxIdle time.Duration // a reader stops if no poll has taken its pages for this long
 }
 
 // start begins to fetch pages from a pass's cursor. It does nothing while the reader runs, or pauses after a failure.

@@ -18,7 +18,8 @@ type scanState struct {
 	pass    // the main pass
 	reader  pageReader
 	matched []*matchedPass
-	// wantsOnlyLocks is [Options.OnlyLockNames] for this poll, during the first pass.
+	// wantsOnlyLocks says that this poll, during the first pass, wants only the names that match the globs or contain
+	// "lock". The scan of all names may then pause. It is the result of [Options.OnlyLockNames].
 	wantsOnlyLocks bool
 	// leavesMatches says that more than giveUp names match the patterns. This search then skips the matching names,
 	// which the caller reads with a Stream, and goes on only to find locks with other names.
@@ -30,7 +31,7 @@ type scanState struct {
 	passSchedule
 
 	passNames
-	coverage coverage // what tracking has covered in the last poll
+	coverage coverage // the key prefixes and the time span for which tracking has reported every write, as of the last poll
 }
 
 // scanScope is what a scan is to find.
@@ -38,8 +39,8 @@ type scanScope struct {
 	exact       []string // full key names, which are read in each pass without a scan
 	patterns    []string
 	covering    string // one MATCH pattern that covers all globs in patterns
-	discover    bool   // see store.Find
-	giveUp      int    // see store.Find
+	discover    bool   // also find locks outside the globs, among the keys whose names suggest a lock
+	giveUp      int    // if above 0, the number of names beyond which the scan may leave the locks to a Stream
 	isRepeated  bool   // the scan belongs to a Watch, and each poll limits its time
 	unthrottled bool
 }
@@ -55,24 +56,26 @@ type passSchedule struct {
 
 // passNames is what a scan keeps of the names that it gets.
 type passNames struct {
-	seen        *store.NameSet      // the locks of this pass, or of all nodes if it is shared
+	seen        *store.NameSet      // the locks that this pass has found; in a Stream, those that any node has found
 	spare       *store.NameSet      // the emptied set of the last pass, for reuse
-	shared      bool                // the scan belongs to a Stream, whose nodes all use the same set seen
+	shared      bool                // the scan belongs to a Stream, in which the scans of all nodes share the field seen
 	found       []string            // a reused buffer for the result of scan
 	sightings   []evidence.Sighting // possible companions that have not been checked yet
 	undelivered undelivered
 	filter      keyFilter
-	others      *otherLocks // limits the other locks in a Watch for one key; otherwise nil
+	others      *otherLocks // in a Watch for one key, limits how many other locks are kept; otherwise nil
 	survey      survey
 	cacheSample cacheSample
 	forms       spotCheckState
 	siblings    *siblingCounter // nil unless this pass searches for isolated keys
-	named       namedSiblings   // from the pass that searched for isolated keys, once it has ended
-	firstNames  *scannedNames   // nil except at the start of a Watch that discovers locks
+	// named has names without an ID that are read as possible cron job locks if other keys under the same prefix turn
+	// out to be locks. It is filled in when the first pass ends.
+	named      namedSiblings
+	firstNames *scannedNames // nil except at the start of a Watch that discovers locks
 }
 
-// newScan prepares a scan for the globs. A glob without wildcards is read directly, which needs no
-// pass over a large keyspace. A companion's name is still scanned for, to see whether it exists.
+// newScan prepares a scan for the globs. A glob without wildcards is a key's name, so that key is read directly, which
+// needs no pass over a large keyspace. If the name is that of a companion, SCAN is still used to see whether it exists.
 func newScan(srv *server, globs []string, budget float64) scanState {
 	s := scanState{pacer: &pacer{server: srv}}
 	s.pacer.allow(allowance{share: singleScanShare, count: srv.ScanCount, pageBytes: srv.urgentBytes()})
@@ -89,7 +92,7 @@ func newScan(srv *server, globs []string, budget float64) scanState {
 	return s
 }
 
-// scanFor returns the scan that a search continues, or a new one.
+// scanFor returns the scan that an earlier poll has begun (f.Last.Cursor), or a new scan if there is none.
 func (srv *server) scanFor(f *store.Find) *scanState {
 	if s, ok := f.Last.Cursor.(*scanState); ok {
 		s.budget = f.Budget
@@ -132,7 +135,8 @@ func (srv *server) scanFor(f *store.Find) *scanState {
 // While tracking finds the new locks, a Watch without a screen waits trackedScanFactor times as long between passes.
 const trackedScanFactor = 10
 
-// due reports whether a poll is to scan. background is [store.Find.Background].
+// due reports whether this poll is to scan: a pass is running, or it is time for the next pass. background says that no
+// user is waiting for the result. Passes are then further apart, as long as tracking finds the new locks.
 func (s *scanState) due(now time.Time, background bool) bool {
 	next := s.nextDue
 	if background && !next.IsZero() && s.isOnlyACheck() {
@@ -177,7 +181,8 @@ func (s *scanState) isLeftToStream(name string) bool {
 	return s.leavesMatches && dialect.MatchesAny(s.patterns, name)
 }
 
-// begin starts a main pass. isolated is [Options.Isolated].
+// begin starts a main pass. isolated makes the first pass of a scan that discovers locks also look for isolated keys,
+// such as the locks of cron jobs.
 func (s *scanState) begin(now time.Time, isolated bool) {
 	s.start(now)
 	s.origin = cursorOrigin{}
@@ -211,13 +216,16 @@ func (s *scanState) finish(keys int64) {
 		s.forms.counter = nil
 	}
 	if !s.shared {
-		// Reuse the set: the next pass finds about as many names, and growing it is expensive.
+		// The emptied name set is kept for the next pass, which finds about as many names. Growing a new set is
+		// expensive.
 		s.Names = s.seen.Len()
 		s.spare = s.seen
 		s.spare.Reset()
 		s.seen = nil
 	}
-	if !s.Cut && !s.shared { // a shared scan omits the names that other nodes have found
+	// s.Began says that this pass has listed every lock that existed throughout it. That is not so if the pass was cut
+	// short by a limit, or if it belongs to a Stream and so omits the names that other nodes have found.
+	if !s.Cut && !s.shared {
 		s.Began = s.started
 	}
 

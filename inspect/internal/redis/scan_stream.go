@@ -12,18 +12,19 @@ import (
 // feed scans one node for a Stream and reads the locks in batches. It runs ahead of the Stream as far
 // as its buffer allows, also while the Stream is busy or waits for another node.
 type feed struct {
-	server   *server
-	scan     scanState
-	sort     func([]string) ([]store.Question, []string) // see store.Find
-	thorough bool                                        // see store.Find
-	most     int                                         // names per batch; the last page may exceed it
+	server *server
+	scan   scanState
+	// sort splits found names into the keys to read on this node, and the names for another node.
+	sort     func([]string) ([]store.Question, []string)
+	thorough bool // idle times are read too, however many locks there are
+	most     int  // the number of names at which a batch is full; its last page may add more
 	batches  chan report
 	ending   atomic.Bool
 	// runID is the server's run ID when the scan began. If it is unknown, any connection opened after connectedAt may
 	// mean a restart.
 	runID       string
 	connectedAt time.Time
-	restarts    int // possible restarts so far
+	restarts    int // how often the scan has started over because the server may have restarted
 }
 
 // concurrentBatches is how many batches an unthrottled feed reads at once, so that the server has work
@@ -142,7 +143,8 @@ func (r *report) names() []string {
 	return names
 }
 
-// put delivers a report, and reports whether another one follows.
+// put sends r on the channel to, unless ctx ends first. It returns true if the feed is to go on: r was sent, has no
+// error, and is not the scan's last report.
 func put(ctx context.Context, to chan<- report, r report) bool {
 	select {
 	case to <- r:

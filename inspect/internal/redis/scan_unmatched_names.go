@@ -9,11 +9,13 @@ type survey struct {
 	last   time.Time // when the last pass with a survey began
 
 	// These fields are reset for each pass.
-	running         bool
-	narrowed        bool // a page had a MATCH pattern, so some names were not seen
-	givenUp         bool // a page had a pattern other than * and lockNames, which hid even names with "lock"
-	inside, outside int  // how many names the scan has considered, and how many it has left out
-	others          int  // the names that match no glob but look like locks
+	running  bool
+	narrowed bool // a page had a MATCH pattern, so some names were not seen
+	// givenUp says that a page had a MATCH pattern other than * and lockNames. The survey has then missed even names
+	// that contain "lock", so its counts are incomplete.
+	givenUp         bool
+	inside, outside int // how many names were considered as locks (inside), and how many were ignored (outside)
+	others          int // the names that match no glob but look like locks
 }
 
 func (s *survey) begin(now time.Time) {
@@ -40,11 +42,14 @@ func (s *scanState) publishSurvey(keys int64) {
 	s.Outside = s.survey.outside
 	s.Unsurveyed = s.survey.givenUp
 	if s.survey.narrowed && keys <= 0 {
-		s.Outside = 0 // only the first pages had all names, and the total is unknown
+		// Some pages had a MATCH pattern and the database's size is unknown, so the ignored names cannot be counted.
+		s.Outside = 0
 	} else if s.survey.narrowed {
 		s.Outside = max(s.Outside, int(keys)-s.survey.inside)
 	}
 	if s.Unsurveyed {
-		s.Others = 0 // a count of only the first pages would be taken for the total
+		// Only the first pages were surveyed. Their count is not reported, since it would be taken for the whole
+		// database's.
+		s.Others = 0
 	}
 }

@@ -24,7 +24,7 @@ import (
 // Its name and node are fixed once it is in use. When another server becomes the primary, the [deployment] creates a
 // new server value. Concurrent requests share a server value, and mu guards the fields declared after mu.
 type server struct {
-	others atomic.Pointer[otherLocks] // the limit on other locks in a Watch for one key, or nil
+	others atomic.Pointer[otherLocks] // in a Watch for one key, limits how many other locks are kept; otherwise nil
 
 	name string
 	node *node.Node
@@ -36,8 +36,8 @@ type server struct {
 	// unreached is the error of a failed attempt to reach the server just before the first request, see
 	// [endpoint.LookUp]. The first request returns this error at once, instead of waiting for a second timeout.
 	unreached atomic.Pointer[error]
-	// redirected marks a server that a MOVED or ASK reply has named. From there, only an ASK is followed further.
-	// asking marks the target of an ASK, whose commands must each follow an ASKING.
+	// redirected says that this server was reached by following a MOVED or ASK reply. If it redirects again, dlock
+	// follows an ASK but not a MOVED. asking says that it was reached by an ASK, so ASKING must precede each command.
 	redirected, asking bool
 
 	tracking trackingPolicy
@@ -53,10 +53,10 @@ type server struct {
 	facts        evidence.Facts
 	scripts      scripts
 	errors       errorLog
-	rtt          time.Duration // see shortestRTT
-	connectedAt  time.Time     // see lastConnect
-	repliedAt    time.Time     // see [store.Description]
-	outageBegan  time.Time     // see outageLength
+	rtt          time.Duration // the shortest round trip on an open connection, or 0 before the first
+	connectedAt  time.Time     // the start of the last round trip that opened a connection
+	repliedAt    time.Time     // when the last round trip succeeded
+	outageBegan  time.Time     // when the current outage was first noticed; zero while the server replies
 	redirectedAt time.Time     // when a key was last read on the server that a redirect named
 }
 
@@ -68,7 +68,7 @@ type cost struct {
 	wire     time.Duration
 	rtt      evidence.Maybe[time.Duration] // the shortest round trip so far
 
-	awaitsReconnect bool // see [server.awaitReconnect]
+	awaitsReconnect bool // after a lost connection, the request keeps retrying for up to reconnectFor
 }
 
 func (c *cost) add(commands int, took time.Duration) {
@@ -108,8 +108,8 @@ func (srv *server) resetRejections() {
 	srv.mu.Lock()
 	defer srv.mu.Unlock()
 	srv.refused = nil
-	// The old facts are kept, so that the next facts can be compared with them. Clearing these times makes the settings
-	// and the cached scripts be queried again.
+	// The old facts are kept, so that the next facts can be compared with them. Only these two times are cleared, so
+	// that CONFIG GET and SCRIPT EXISTS are sent again.
 	srv.facts.SetAt = time.Time{}
 	srv.scripts.asked = time.Time{}
 }
@@ -180,7 +180,8 @@ type batch struct {
 	cmds   []redis.Cmder
 	asking bool
 	peeked node.Peeked // set by [server.send]
-	// pubsub has the PUBSUB queries by their last argument, so that locks with the same prefix share one.
+	// pubsub has the batch's PUBSUB commands by their last argument, so that locks which need the same command share
+	// it.
 	pubsub map[string]*answer
 }
 
@@ -191,7 +192,8 @@ func (b *batch) ask(ctx context.Context, args ...any) *redis.Cmd {
 	return cmd
 }
 
-// queryWords is [batch.ask] for a command given as strings, as library formats give theirs.
+// queryWords is like [batch.ask], but takes the command and its arguments as strings, as the library formats provide
+// them.
 func (b *batch) queryWords(ctx context.Context, words []string) *redis.Cmd {
 	args := make([]any, len(words))
 	for n, w := range words {
@@ -216,9 +218,9 @@ func (srv *server) batch() *batch {
 	return &batch{asking: srv.asking}
 }
 
-// send runs the batch in one round trip, and returns its start and end. If a node that has been
-// replying times out or closes the connection, send retries once, so that a glitch is not reported as
-// an outage. The error is an [evidence.Failure]; errors of single commands stay in them.
+// send runs the batch in one round trip, and returns the times at which the round trip began and ended. If a node that
+// has been replying times out or closes the connection, send retries once, so that a glitch is not reported as an
+// outage. The error is an [evidence.Failure] of the whole node. A single command's error is left in that command.
 func (srv *server) send(ctx context.Context, c *cost, b *batch) (sent, received time.Time, err error) {
 	if len(b.cmds) == 0 {
 		now := srv.Now()

@@ -25,10 +25,12 @@ func (srv *server) Describe() store.Description {
 type report struct {
 	store.Report
 	cost      cost
-	at        time.Time      // when a feed read its keys
+	at        time.Time      // in a Stream, when the keys of this batch were read
 	unchanged *unchangedKeys // nil without a search
 
-	unlistedReads []store.Question // see [server.reportUnlisted]
+	// unlistedReads has the samples of keys that were read for spot checks but not listed. [server.reportUnlisted]
+	// passes them to the caller, which saves the keys' ages.
+	unlistedReads []store.Question
 }
 
 func (srv *server) Look(ctx context.Context, q store.Request) store.Report {
@@ -138,8 +140,9 @@ func (srv *server) find(ctx context.Context, q store.Request, r *report) error {
 			return err
 		}
 		lost.names = s.undelivered.names
-		// The names from the failed poll are read again, but its companions are reported unchecked. So they are kept
-		// only if the pass could be resumed, which shows that the server has not restarted.
+		// The locks that the failed poll has found are read again, so a key that is gone will be noticed. Its
+		// companions are reported without another read. They are therefore kept only if the pass could be resumed,
+		// which shows that the server has not restarted and lost them.
 		if s.running {
 			lost.companions = s.undelivered.companions
 		}
@@ -178,8 +181,8 @@ func (srv *server) find(ctx context.Context, q store.Request, r *report) error {
 	return nil
 }
 
-// without removes from found the keys that are already in others. It clears Ended for those keys, since the scan has
-// found them again.
+// without removes from found, the keys that the scan has just found, those that are already in others. In others it
+// clears their Ended flag, which says that a key was missing and has not been found since.
 func without(found, others []store.Question) []store.Question {
 	if !slices.ContainsFunc(found, func(a store.Question) bool { return a.From != nil }) {
 		return found
@@ -197,9 +200,10 @@ func without(found, others []store.Question) []store.Question {
 	})
 }
 
-// presumeAbsent gives each key that this node has never read a previous sample, which says that the key was absent when
-// the last complete pass began. That is sound, since SCAN returns every key that exists during a whole pass. Until the
-// first main pass is complete, a complete [matchedPass] proves the same for the names that match its pattern.
+// presumeAbsent makes up a previous sample for each key that this node has never read. That sample says that the key
+// was absent when the last complete pass began, which is sound, since SCAN returns every key that exists during a whole
+// pass. Until the first main pass is complete, a complete [matchedPass] proves the same for the names that match its
+// pattern.
 //
 // It skips the keys that a pass may have seen without listing them: companions, and, if the pass has left keys unread,
 // keys whose names do not suggest a lock.
@@ -223,7 +227,9 @@ func (srv *server) presumeAbsent(about []store.Question, q store.Request, unchan
 		}
 		// The scan may have taken a key for data, before a trace showed that clients use it as a lock.
 		mayBeSkipped := !q.PassedAll && !srv.of.libraries.Hints(a.Key) || srv.of.libraries.IsUsed(a.Key)
-		outOfScope := q.Discovered && !srv.discovers(a.Key) // only a trace can have found it
+		// The scan ignores names like this one, so it cannot show that the key was absent. The key was found by a
+		// trace.
+		outOfScope := q.Discovered && !srv.discovers(a.Key)
 		if (mayOmitAny || mayBeSkipped || outOfScope) && !srv.of.libraries.Expects(a.Key) {
 			continue
 		}

@@ -25,7 +25,7 @@ type spotCheckState struct {
 	// completesAll says that the scan has the glob *, and so is meant to list all keys that may be locks. The spot
 	// check then finds the locks that the [keyFilter] has left unread because of its limits.
 	completesAll bool
-	counter      *formCounter // nil unless a spot check is to follow this pass
+	counter      *formCounter // sorts this pass's names into forms; nil if no spot check will follow the pass
 	nextDue      time.Time
 	followed     map[uint64]*followedForm
 	keys         sampledKeys
@@ -35,12 +35,13 @@ type spotCheckState struct {
 	withoutLockHashes map[uint64]bool
 }
 
-// spotCheckCounts counts the keys to which a spot check has given no row.
+// spotCheckCounts has the numbers that a spot check contributes to the scan's progress. They are about keys that it has
+// not listed.
 type spotCheckCounts struct {
 	read         int    // keys that were read although the scan had skipped them
-	possible     int    // see MorePossible in [store.Progress]
-	capped       int    // see Capped in [store.Progress]
-	largestGroup string // the glob of the largest form that may have locks but is too large to read
+	possible     int    // keys that may be locks but got no row, because there are too many
+	capped       int    // keys left unread in large forms in which locks were found
+	largestGroup string // a glob, such as order:*, for the largest form that may have locks but is too large to read
 }
 
 func (f *spotCheckState) begin(now time.Time) {
@@ -73,14 +74,14 @@ type spotCheck struct {
 	cappedHashes int
 }
 
-// runSpotCheck returns the locks and possible locks that the last pass has not listed. With an error, it returns what
-// it has found until then.
+// runSpotCheck runs a spot check, and returns the locks and possible locks that it has found in addition to those of
+// the last pass. With an error, it returns what it has found until then.
 func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]string, error) {
 	state := &s.forms
 	search := &spotCheck{server: srv, scan: s, forms: state.counter.sorted()}
 	byID := state.counter.forms
 	numbered := state.counter.numbered()
-	state.counter = nil // a failed spot check must not hold up the next pass
+	state.counter = nil // cleared before any read, so that the next pass can begin even if this spot check fails
 	samplesAll := !srv.Now().Before(state.nextDue)
 	if samplesAll {
 		state.nextDue = srv.Now().Add(spotCheckEvery)
@@ -94,7 +95,8 @@ func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]s
 	opened, counted := search.choose()
 	var others []string
 	for _, f := range opened {
-		// Without samplesAll, only the followed forms are checked, and the first read has covered their keys.
+		// If samplesAll is false, this spot check covers only the followed forms. The read above has included all their
+		// keys.
 		if samplesAll {
 			others = append(others, search.unread(f.names)...)
 		}
@@ -119,8 +121,8 @@ func (srv *server) runSpotCheck(ctx context.Context, c *cost, s *scanState) ([]s
 	return found, err
 }
 
-// samples returns the keys to read first: the new keys of the followed forms. If ofAll is set, it adds keys of each
-// other form, until samplesPerForm of them have been read.
+// samples returns the keys that a spot check reads first: the new keys of the followed forms. If ofAll is true, it also
+// returns unread keys of every other form, enough to bring each form to samplesPerForm keys that were read.
 func (s *spotCheck) samples(ofAll bool) []string {
 	var names, followed []string
 	for _, f := range s.forms {
@@ -171,7 +173,9 @@ func (s *spotCheck) choose() (opened, counted []*form) {
 		case slices.ContainsFunc(f.names, s.isUnmistakable):
 			large = append(large, f)
 		case f.stems > 0 && !slices.ContainsFunc(f.names, s.deservesRow):
-			// The form mixes unrelated names such as order123 and user1, so a listed lock says nothing about the others.
+			// This large form mixes unrelated names such as order123 and user1, and none of its sampled keys still
+			// deserves a row. A lock that is already listed says nothing about the other names, so the form is neither
+			// read nor counted.
 		default:
 			counted = append(counted, f)
 		}
@@ -280,7 +284,8 @@ func (s *spotCheck) list(opened []*form) (found []string) {
 	return found
 }
 
-// addToPass treats a key as if the pass had found it, so that later passes keep it.
+// addToPass records a key from a spot check among the locks of the last pass, so that later passes go on listing it. It
+// also removes the key from the counts of keys that were left out.
 func (s *spotCheck) addToPass(name string, key sampledKey) {
 	filter := &s.scan.filter
 	filter.locks.Add(name)

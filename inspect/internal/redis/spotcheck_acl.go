@@ -11,15 +11,16 @@ import (
 	"dlock/lockcore/node"
 )
 
-// Each denied read adds an entry to the server's ACL log, which keeps only 128. After a denial, a spot check therefore
-// first sends ACL DRYRUN, which logs nothing. If the server rejects that command, the check reads only under the
-// prefixes where a key was allowed.
+// Each denied read adds an entry to the server's ACL log, which keeps only 128 entries. After a denial, a spot check
+// therefore tests keys with ACL DRYRUN, which logs nothing, before it reads them. If the server rejects ACL DRYRUN, the
+// spot check reads only keys under the prefixes where the ACL has already allowed a key.
 
 const (
 	// Before its first read, a spot check tries up to firstAccessChecks keys, to see whether the ACL restricts keys at
 	// all.
 	firstAccessChecks = 5
-	// A scan tries no new prefix after maxDeniedChecks denials, and stops sampling after maxDeniedSamples.
+	// After the ACL has denied maxDeniedChecks keys, a scan's spot checks try no key under a new prefix. After
+	// maxDeniedSamples denied keys, they read no more keys at all.
 	maxDeniedChecks, maxDeniedSamples = 10, 100
 	// maxAccessRounds bounds the round trips that try prefixes before one read.
 	maxAccessRounds = 4
@@ -81,7 +82,8 @@ func (s *spotCheck) skipForbidden(ctx context.Context, c *cost, names []string) 
 		return nil
 	}
 	if !access.hasTriedDryRun {
-		access.hasTriedDryRun = true // never retried, since a proxy may close the connection each time
+		// ACL DRYRUN is tested only once, since a proxy that does not support it may close the connection each time.
+		access.hasTriedDryRun = true
 		if err := s.tryDryRun(ctx, c, names[0]); err != nil {
 			return err
 		}

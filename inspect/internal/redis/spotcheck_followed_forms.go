@@ -30,8 +30,9 @@ type followedForm struct {
 	deleted, expired int
 }
 
-// follow updates the followed forms after a spot check. opened has the forms that the check has read in full. It must
-// run before [spotCheck.list], which removes the samples that follow needs from [sampledKeys].
+// follow updates the followed forms after a spot check. opened has the forms whose keys the spot check has all read,
+// and all has every form of the pass. follow must run before [spotCheck.list], because list removes samples from
+// [sampledKeys] that follow needs.
 func (s *spotCheck) follow(opened []*form, all map[uint64]*form) {
 	state := &s.scan.forms
 	now := s.Now()
@@ -67,8 +68,9 @@ func (s *spotCheck) followKeys(f *form, now time.Time) {
 	}
 }
 
-// needsFollowing reports whether a key is a possible lock that deserves a row. It is false for a key that is certainly
-// a lock, since the scan itself then reads the other keys of its group.
+// needsFollowing reports whether a key is a reason to read its form's new keys after every pass. That is so for a
+// possible lock that deserves a row. It is false for a key that is certainly a lock, since the scan then reads the
+// other keys of its group anyway.
 func (s *spotCheck) needsFollowing(name string) bool { return s.deservesRow(name) && !s.isLock(name) }
 
 // countEnded counts the keys that have disappeared as deleted or expired. found is the form in the last pass, or nil if

@@ -83,7 +83,8 @@ func (s *hashSearch) untriedForms(numbered []*form) []*form {
 	return forms[:min(len(forms), maxHashForms)]
 }
 
-// listLocks adds the unmistakable locks among some keys to the pass.
+// listLocks reads those of the named keys that are small hashes. It lists each hash whose format only a lock library
+// writes.
 func (s *hashSearch) listLocks(ctx context.Context, c *cost, names []string) error {
 	slices.Sort(names)
 	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool {

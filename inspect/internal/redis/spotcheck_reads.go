@@ -17,7 +17,8 @@ const (
 	maxSampledBytes = 1024
 )
 
-// read reads keys within the bounds and the ACL, and adds them to the scan's [sampledKeys].
+// read reads the named keys and stores the results in the scan's [sampledKeys]. It reads at most maxFormReads keys, and
+// skips those that the ACL denies or that are too large to be locks.
 func (s *spotCheck) read(ctx context.Context, c *cost, names []string) error {
 	state := &s.scan.forms
 	names = names[:min(len(names), maxFormReads, state.keys.room())]

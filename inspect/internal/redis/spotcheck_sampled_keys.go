@@ -13,8 +13,8 @@ import (
 // maxSampledKeys bounds the memory of [sampledKeys].
 const maxSampledKeys = 20_000
 
-// sampledKeys has the keys that were read for spot checks, and have no row. A spot check does not read them again while
-// they exist, since only the first read shows the idle time.
+// sampledKeys has the keys that were read for spot checks, and have no row. A spot check does not read such a key again
+// while it exists. The first read may have reset the key's idle time, so only the first sample shows the key's age.
 type sampledKeys struct {
 	byName map[string]sampledKey
 	// unsaved has the samples of this poll whose reads have reset a key's idle time. They are passed to
@@ -24,14 +24,14 @@ type sampledKeys struct {
 
 type sampledKey struct {
 	class     sampledClass
-	isOutside bool             // the scan itself skips the key, and counts it as not read
+	isOutside bool             // the scan has skipped the key without reading it, and has counted it as skipped
 	sample    *evidence.Sample // nil for data that no client would use as a lock
 }
 
 type sampledClass uint8
 
 const (
-	notSampled sampledClass = iota // not read, which includes keys that are too large or denied
+	notSampled sampledClass = iota // the key was not read, for example because it is too large or the ACL denies it
 	sampledData
 	// sampledToken is a random token with a long TTL. It is a possible lock only if few other keys have similar names.
 	sampledToken
@@ -47,7 +47,7 @@ func (srv *server) maySample(name string) bool {
 	return !isCompanion && (libraries.Suggests(name) || libraries.MayNameJob(name))
 }
 
-// keepSample keeps the read of a key that has no row, so that a spot check need not read it again.
+// keepSample saves the sample of a key that was read but not listed, so that a spot check need not read the key again.
 func (srv *server) keepSample(s *scanState, name string, sample evidence.Sample) {
 	if !s.forms.isEnabled || sample.Presence != evidence.Present || !srv.maySample(name) {
 		return
@@ -68,7 +68,8 @@ func (srv *server) keepSample(s *scanState, name string, sample evidence.Sample)
 	}
 }
 
-// classifySample returns the class that a key would have if a spot check listed it.
+// classifySample decides from a key's name and sample whether a spot check treats the key as a lock, a possible lock, a
+// random token or data.
 func (srv *server) classifySample(name string, sample *evidence.Sample) sampledClass {
 	if sample.Content() != evidence.Legible || sample.Free() {
 		return sampledData
@@ -83,7 +84,7 @@ func (srv *server) classifySample(name string, sample *evidence.Sample) sampledC
 		return sampledData
 	case is.Why != dialect.OnlyIsolated:
 		return sampledPossible
-	case sample.Never: // most such keys are an application's settings
+	case sample.Never: // a random token without a TTL is usually one of an application's settings
 		return sampledData
 	}
 	return sampledToken
@@ -105,8 +106,8 @@ func (srv *server) hasAgeToSave(name string, key sampledKey) bool {
 	return (mayBeLock || srv.marksJob(name, *key.sample)) && srv.of.topology != evidence.Redlock
 }
 
-// marksJob reports whether a key would be a lock if it had a TTL and a glob named it. An example is job:nightly with
-// the value true.
+// marksJob reports whether a key looks like a flag that marks a running job, such as job:nightly with the value true.
+// The test is whether the key would count as a lock if it had a TTL and the user had given a glob for its prefix.
 func (srv *server) marksJob(name string, sample evidence.Sample) bool {
 	libraries := srv.of.libraries
 	libraries.Named = []string{dialect.PrefixGlob(name)}
@@ -116,8 +117,9 @@ func (srv *server) marksJob(name string, sample evidence.Sample) bool {
 	return isOneWord && libraries.Hints(name) && sample.Identify(&libraries, name, 0).Is == dialect.Lock
 }
 
-// reportUnlisted passes the reads of keys without a row to [Options.Unlisted]. It runs at the end of a request, when
-// the facts show whether the server was saving, which makes idle times invalid.
+// reportUnlisted passes the samples of keys that were read but not listed to [Options.Unlisted], which saves the keys'
+// ages. It passes nothing during a background save, which makes idle times invalid. It therefore runs at the end of a
+// request, when INFO has shown whether the server was saving.
 func (srv *server) reportUnlisted(r *report) {
 	if srv.Unlisted == nil || r.Err != nil || r.Facts.Saving {
 		return
@@ -188,8 +190,8 @@ func (k *sampledKeys) take(name string) sampledKey {
 	return key
 }
 
-// takeUnsaved returns and clears the unsaved reads. It leaves out the keys that have since got a row, since their ages
-// are saved with the row.
+// takeUnsaved returns and clears k.unsaved, the samples of keys whose ages are yet to be saved. It leaves out the keys
+// that have been listed since, because the age of a listed key is saved anyway.
 func (k *sampledKeys) takeUnsaved(listed *store.NameSet) []store.Question {
 	unsaved := k.unsaved
 	k.unsaved = nil

@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// nameCost is the server time that one notification is assumed to take, including
-	// the read that follows. burst is how many seconds of budget may be spent at once.
+	// nameCost is the server time that one notification is assumed to take, including the read of its key. Tracking may
+	// use only a share of the server's time. A burst of writes may use up to burst seconds' worth of that share at
+	// once.
 	nameCost, burst = 10 * time.Microsecond, 5
 	// maxPendingBytes bounds the bytes of names that wait for the next poll.
 	maxPendingBytes = 8 << 20
@@ -63,13 +64,14 @@ type tracker struct {
 	names              map[string]struct{}
 	bytes              int
 	tracked            credit
-	deadline           time.Time // the tracker ends if drain is not called again by then
+	deadline           time.Time // the time by which drain must be called again, or else the tracker ends
 	ended              time.Time
 	why                string // why it has ended, "" while it runs
 	notices
 }
 
-// startTracker listens until ctx ends. It does not wait.
+// startTracker starts a tracker that receives written keys in a goroutine until ctx ends. It returns without waiting
+// for the connection.
 func (srv *server) startTracker(ctx context.Context, match, prefixes, patterns []string, budget float64) *tracker {
 	ctx, cancel := context.WithCancel(ctx)
 	full := credit{rate: budget / nameCost.Seconds()}
@@ -136,7 +138,8 @@ func (t *tracker) confirm(l *node.Listener) (why string) {
 	return ""
 }
 
-// add keeps a notice for the next drain, or returns why the connection must end.
+// add records the written keys that one message from the server reports, for the next call of drain. It returns "", or
+// the reason why tracking must stop, such as too many writes.
 func (t *tracker) add(n node.Notice) (why string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -151,7 +154,8 @@ func (t *tracker) add(n node.Notice) (why string) {
 	case n.Gap, flushed:
 		t.since = now
 	case n.Channel != "":
-		// Where CLIENT TRACKING is rejected, notifications still find new locks.
+		// The key of a keyspace notification counts as written too. That finds new locks on a server that rejects
+		// CLIENT TRACKING.
 		matches := func(key string) bool { return dialect.MatchesAny(t.match, key) }
 		if key, ok := t.take(n.Channel, n.Message, matches, now); ok && len(t.prefixes) > 0 {
 			n.Written = []string{key}
@@ -170,9 +174,9 @@ func (t *tracker) add(n node.Notice) (why string) {
 	return ""
 }
 
-// drain returns the names that were written since the last call. The argument next is the time within which drain must
-// be called again, or else tracking ends. A call is missed if dlock's output is blocked, or if the server has left the
-// deployment.
+// drain returns the names that were written since the last call. It must be called again within the duration next, or
+// else tracking ends. That stops tracking when polls have stopped, because dlock's output is blocked or the server is
+// no longer part of the deployment.
 func (t *tracker) drain(next time.Duration) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -200,7 +204,8 @@ func (t *tracker) stop(why string) {
 	t.close()
 }
 
-// tracking returns since when the server has reported all writes, or why it does not.
+// tracking returns the time since which the server has reported every write without a gap. If tracking has ended or was
+// rejected, why has the reason.
 func (t *tracker) tracking() (since time.Time, why string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -28,18 +28,22 @@ var endingEvents = map[string]evidence.EndCause{
 
 // notices is what a tracker keeps of keyspace notifications. The tracker's mutex guards it.
 type notices struct {
-	credit   credit
-	keyspace bool // a keyspace channel has delivered, so the keyevent channels are redundant
+	credit credit
+	// keyspace says that a message has arrived on a __keyspace@ channel. The __keyevent@ channels, which report the
+	// same events, are then not needed.
+	keyspace bool
 	muted    time.Time
 	count    int
 	about    map[string]struct{} // keys whose notifications wake the Watch
-	written  map[string]struct{} // the keys in about that were written since the Watch last read them
-	endings  []evidence.KeyEnd
-	wake     chan<- struct{}
+	// written has those keys of the field about that were written since the Watch last read them.
+	written map[string]struct{}
+	endings []evidence.KeyEnd
+	wake    chan<- struct{}
 }
 
-// noticePatterns returns the channel patterns for the keys with these prefixes, or for all keys unless complete is set.
-// flags is the setting notify-keyspace-events. If that is unknown, both kinds of channel are tried.
+// noticePatterns returns the pub/sub patterns for keyspace notifications. If complete is true, every lock has one of
+// the prefixes, and the __keyspace@ patterns cover only those. Otherwise they cover all keys.
+// flags is the setting notify-keyspace-events. If it is unknown, both __keyspace@ and __keyevent@ channels are tried.
 func noticePatterns(flags evidence.Maybe[string], db int, prefixes []string, complete bool) (patterns []string) {
 	if !complete {
 		prefixes = []string{""}
@@ -88,7 +92,8 @@ func (n *notices) take(channel, message string, matches func(key string) bool, n
 	} else {
 		key, event = event, key
 	}
-	if event == "keymiss" || !matches(key) { // our own reads cause misses
+	// A keymiss event is ignored, since dlock's own reads of missing keys cause it.
+	if event == "keymiss" || !matches(key) {
 		return "", false
 	}
 

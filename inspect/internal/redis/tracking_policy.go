@@ -32,14 +32,14 @@ const (
 	drainGrace = 10 * time.Second
 )
 
-// trackingPolicy decides when a server's writes are tracked. Tracked names only say which keys to read before the scan
-// reaches them. The scan still decides which keys exist.
+// trackingPolicy decides when a server's writes are tracked. A write that tracking reports only makes dlock read the
+// key before the scan reaches it. The scan still decides which keys exist.
 type trackingPolicy struct {
 	tracker atomic.Pointer[tracker] // the latest, which may have ended; nil for none
 
 	mu    sync.Mutex
 	pause time.Duration
-	// narrowUntil is when to try again to track all writes, after there were too many.
+	// After tracking of all keys has reported too many writes, only the known prefixes are tracked until narrowUntil.
 	narrowUntil time.Time
 }
 
@@ -56,7 +56,9 @@ func (srv *server) slow(s *scanState, f *store.Find) bool {
 	// The measured duration counts only for a pass of several pages. For a single page it is mostly the delay of this
 	// machine and the network.
 	measuredSlow := s.pages > 1 && s.Every > f.Interval
-	outlastsPoll := s.running && !s.IsPreview // a preview is continued within its poll
+	// A pass that was stopped only to show the first locks early (a preview) resumes in the same poll, so it is not
+	// slow.
+	outlastsPoll := s.running && !s.IsPreview
 	isSlow := outlastsPoll || expected > f.Interval || measuredSlow
 	return len(s.patterns) > 0 && isSlow
 }
@@ -199,14 +201,15 @@ func whyNotListen(f evidence.Facts) string {
 	return ""
 }
 
-// leaseFor is how long a server may go on sending to a listener that has stalled.
+// leaseFor returns the length of tracking's lease: how long the server goes on sending notifications if dlock stalls
+// and stops renewing it. It is short enough that the buffered notifications cannot fill the server's free memory.
 func leaseFor(f evidence.Facts) time.Duration {
 	seconds := float64(max(freeMemory(f), memoryReserve)) / floodRate
 	return time.Duration(min(seconds, longestLease.Seconds()) * float64(time.Second))
 }
 
-// readsWhenWritten reports whether a key is read as soon as tracking reports it. Other names wait for the
-// scan, which limits its reads of data.
+// readsWhenWritten reports whether a key is read as soon as tracking reports a write to it. Any other key is left to
+// the scan, which limits how many keys of application data it reads.
 func (srv *server) readsWhenWritten(f *store.Find, name string) bool {
 	matches := dialect.MatchesAny(f.Match, name)
 	l := &srv.of.libraries
