@@ -42,7 +42,7 @@ type content struct {
 	// soleHolder is the width of the longest holder name in [View.measured], counting only locks with exactly one
 	// holder.
 	soleHolder int
-	// queuesFirst is [Extras.QueuesFirst].
+	// queuesFirst says that WAITERS and the TTL's bar get room before AGE does. It is copied from [Extras.QueuesFirst].
 	queuesFirst bool
 }
 

@@ -30,8 +30,9 @@ const usualHolder, longestHolder = 20, 32
 // is the width of LOCK in a table without rows.
 const longKey, emptyLock = 40, 20
 
-// Minimum widths of LOCK and HOLDER. Another column is shown or widened only if the two keep the pair of widths that
-// [fitLocks] names for that step. If all keys or holder names are shorter, only their actual width is reserved.
+// Minimum widths of LOCK and HOLDER. Each step of [fitLocks] that shows or widens another column passes one of these
+// pairs, and is skipped if LOCK and HOLDER would become narrower than that. If all keys or holder names are shorter
+// than the minimum, only their actual width is reserved.
 var (
 	// Nine cells of HOLDER fit the abbreviated form of a holder's token.
 	namesBeforeAll     = nameWidths{8, 9}
@@ -41,7 +42,7 @@ var (
 	wholeNames         = nameWidths{math.MaxInt, math.MaxInt}
 )
 
-// nameNeeds has the widths that the names of some rows need.
+// nameNeeds has the widths that LOCK and HOLDER need to show the keys and holder names of the measured rows.
 type nameNeeds struct {
 	// usual has the widths of the longest key and the longest holder name. It ignores keys longer than [longKey] if
 	// there are few of them, so that such keys neither narrow HOLDER nor push out another column.
@@ -67,7 +68,7 @@ func needsOf(sc *screen.Context, rows []row, prefix string) nameNeeds {
 	return needs
 }
 
-// fitter gives the room of a table to its optional columns.
+// fitter divides a table's width among its columns, and decides which optional columns are shown.
 type fitter[R any] struct {
 	*draw.Table[R]
 	want         nameWidths
@@ -147,7 +148,8 @@ func (f *fitter[R]) nameNodes(votes screen.VoteColumn, keep nameWidths) {
 	}
 }
 
-// leastHolder is the width to which HOLDER may shrink so that a key stays whole. address is [content.address].
+// leastHolder is the width to which HOLDER may shrink so that a key stays whole. address is the width of the longest
+// name of a traced client, or 0.
 func leastHolder(address int) int {
 	if address > 0 {
 		return max(namesBeforeAll.holder, address)
@@ -155,8 +157,9 @@ func leastHolder(address int) int {
 	return cutNames.holder
 }
 
-// shareNames divides the width that the other columns leave between LOCK and HOLDER. LOCK gets room for the keys'
-// shared prefix, such as "lock:", only after HOLDER has the width it wants. address is [content.address].
+// shareNames gives LOCK and HOLDER the width that the other columns leave. LOCK gets room for the keys' shared prefix,
+// such as "lock:", only after HOLDER has the width it wants. address is the width of the longest name of a traced
+// client, or 0.
 func (f *fitter[R]) shareNames(address int) {
 	f.lock.Width = 0
 	f.holder.Width = 0
@@ -200,7 +203,7 @@ func (f *fitter[R]) shareWithBar(whole nameWidths, address int) {
 	}
 }
 
-// widenLock gives LOCK what HOLDER has to spare, up to a width.
+// widenLock moves the cells that HOLDER does not need to LOCK, until LOCK is at most width cells wide.
 func (f *fitter[R]) widenLock(width int) {
 	spare := f.holder.Width - max(f.wholeHolder, f.want.holder)
 	more := max(0, min(width-f.lock.Width, spare))
@@ -238,7 +241,7 @@ func fitLocks[R any](
 	if !seen.namedHolders && !seen.holderMatters {
 		f.want.holder = namesBeforeAll.holder
 	}
-	f.want.holder = max(f.want.holder, seen.address+len("?")) // the mark of an unconfirmed holder
+	f.want.holder = max(f.want.holder, seen.address+len("?")) // a "?" follows the address of an unconfirmed holder
 	if w >= wholeKeys && seen.address > 0 {                   // in an outage, "last: " precedes the address
 		f.want.holder = max(f.want.holder, len(lockdesc.LastLabel)+seen.address)
 	}
@@ -281,7 +284,7 @@ func fitLocks[R any](
 	if seen.tracedWaiters && f.fits(twoNamesWidth(seen)-f.Column(waitersColumn).Width+beyondUsual, wholeNames) {
 		f.widen(waitersColumn, twoNamesWidth(seen), wholeNames)
 	}
-	// REFUSED must not take the room that WAITERS was denied.
+	// If WAITERS has values but did not fit, leave out REFUSED too, although it may be narrower: waiters matter more.
 	hidesWaiters := seen.use[waitersColumn] > unused && f.Column(waitersColumn).Hide
 	if !hidesWaiters {
 		f.offerSparse(refusedColumn, seen.use[refusedColumn], namesBeforeDetails)
@@ -292,7 +295,8 @@ func fitLocks[R any](
 		f.widen(ttlNoteColumn, fullTTLNote, wholeNames)
 	}
 
-	// Only the name of a sole holder may shorten the TTL's bar. A list of holders can be abbreviated, as in "web-1 +2".
+	// In a wide table, the TTL's bar is shortened to fit a holder's name only for locks with one holder. A list of
+	// several holders is abbreviated instead, as in "web-1 +2".
 	if w >= wideTable {
 		whole.holder = min(whole.holder, seen.soleHolder)
 	} else { // in a narrow table, a long key matters more than the bars

@@ -11,7 +11,7 @@ import (
 
 // The cells of a group's row.
 
-// perMinute converts a rate. It rounds down, since the rate is shown as a lower bound.
+// perMinute converts a rate per second to a rate per minute. It rounds down, since the rate is shown as a lower bound.
 func perMinute(perSecond float64) int { return int(perSecond * 60) }
 
 // hasOnlyPossibleLocks reports whether all keys of the row may be data.
@@ -58,7 +58,8 @@ func (g *GroupRow) afterSize(sc *screen.Context) text.Safe {
 	switch {
 	case g.suspects > 0:
 		return " + " + text.Count(g.suspects) + " " + suspectNote
-	// Nearly all keys of a quiet group may be possible locks, which the number of locks leaves out.
+	// The number of locks excludes possible locks, and a quiet group may consist almost only of those. Show their
+	// count.
 	case g.isQuiet && g.possible > 0:
 		return " + " + text.Count(g.possible) + " possible"
 	// The screen's header counts the long holds, so the row shows how many of them are in this group.

@@ -131,8 +131,8 @@ func tracedEarlier(sc *screen.Context, l *inspect.Lock, holders lockdesc.Holders
 	return name
 }
 
-// holderStyle returns the colour assigned to a lock's only holder, or to its token if the holder is unknown. Unless the
-// lock is certain and held by exactly one holder, it returns the parameter otherwise.
+// holderStyle returns the colour assigned to a lock's only holder, or to its token if the holder is unknown. If the key
+// may be data, or is not held by exactly one holder, it returns the fallback style passed as the last argument.
 func holderStyle(sc *screen.Context, l *inspect.Lock, otherwise draw.Style) draw.Style {
 	if l.State != inspect.Held || !l.IsCertain() || len(l.Holders()) != 1 {
 		return otherwise
@@ -149,7 +149,7 @@ func holderStyle(sc *screen.Context, l *inspect.Lock, otherwise draw.Style) draw
 func fitOwners(k *screen.Styles, l *inspect.Lock, w int) text.Safe {
 	holders := lockdesc.HoldersOf(l)
 	if holders.Any(func(c lockdesc.Client) bool { return c.Role != lockdesc.Holder }) {
-		return k.Truncate(holders.Cell(k.Format()), w) // a shorter form would drop the role
+		return k.Truncate(holders.Cell(k.Format()), w) // keep the text that says which clients are not plain holders
 	}
 	c := holders.First()
 	if holders.Len() == 1 && c.Identity == lockdesc.ByAddress {
@@ -188,7 +188,8 @@ func fitOwners(k *screen.Styles, l *inspect.Lock, w int) text.Safe {
 		case n == 1:
 			return k.Truncate(whole, room) + rest
 		case l.Disputed() && room-3*(n-1) >= least*n:
-			// When clients dispute the lock each one matters, so names are cut instead of dropped.
+			// When several clients claim the lock, the user needs to see each of them, so truncate names rather than
+			// omit any.
 			cut := shareOut(k, parts[:n], room-3*(n-1))
 			if areDistinct(k, cut, parts) {
 				return words.Join(" + ", cut...) + rest

@@ -34,7 +34,8 @@ func voteStyles(sc *screen.Context, l *inspect.Lock) screen.VoteStyles {
 	return styles
 }
 
-// drawVotes draws as much as w cells allow: a vote under each node's name, a strip of votes, or their count.
+// drawVotes draws a lock's VOTES cell in the most detailed form that fits into w cells: a symbol under each node's
+// name, the nodes' symbols side by side, or only the number of votes.
 func drawVotes(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
 	end := ln.Used + w
 	styles := voteStyles(sc, l)
@@ -59,7 +60,7 @@ func voteCount(l *inspect.Lock, need int) text.Safe {
 	switch {
 	case l.State == inspect.Expired, hasNoKnownHold, votes.Agree == votes.Of:
 		return ""
-	case votes.Need != need: // the title does not apply to this lock
+	case votes.Need != need: // this lock's quorum differs from the one in the column's title
 		return votes.Cell()
 	}
 	return "has " + words.Number(votes.Agree)
@@ -79,7 +80,7 @@ func answerOf(sc *screen.Context, l *inspect.Lock, node int) inspect.Answer {
 	return a
 }
 
-// voteOf is the glyph of a node's vote. held is the style of a vote for the lock's first token.
+// voteOf returns the style and symbol of a node's vote. held is the style to use if the node stores the holder's token.
 func voteOf(sc *screen.Context, l *inspect.Lock, node int, held draw.Style) (draw.Style, text.Safe) {
 	if node >= len(l.Copies) {
 		return sc.Plain, ""

@@ -20,11 +20,11 @@ import (
 // oldTrace is the age from which a trace no longer says who is waiting now.
 const oldTrace = 5 * time.Second
 
-// tracedWaiter is a client that a trace has seen waiting, with all its connections.
+// tracedWaiter is a client host that a trace has seen waiting. count sums the waiters of all the host's connections.
 type tracedWaiter struct {
 	name  text.Safe
 	count int
-	since time.Time // zero if unknown
+	since time.Time // when its earliest wait began; zero if unknown
 }
 
 // tracedWaiters returns the clients that are waiting for a lock now, in the order of their hosts.
@@ -148,7 +148,8 @@ func drawWaiterNames(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int, 
 func waitersCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.Safe) {
 	waiters := lockdesc.WaitersOf(l)
 	cell := waiters.Cell(sc.Format())
-	// A trace needs several attempts to tell a client that retries from one that has given up.
+	// Early in a hold, a client that was refused may simply not have retried yet. Show "?" rather than claim that it
+	// gave up.
 	mayRetry := waiters.Refused > 0 && sc.Now.Sub(l.HeldSince) < oldTrace
 	switch {
 	case waiters.Waiting == lockdesc.WaitersGaveUp && mayRetry:

@@ -22,6 +22,11 @@
 // # Terms
 //
 //   - A group is the keys that differ only in IDs, such as order:*. It is folded if its healthy locks share one row.
+//   - A problem is a lock whose status needs action. A suspect is a lock that may be stuck, without enough evidence.
+//   - The default order is the order by severity: problems, then suspects, then healthy locks.
+//   - An ended lock is one that is now free. Its row may stay for a while.
+//   - A trace watches the clients' commands with MONITOR. Polling only reads the keys at each refresh.
+//   - A lane is a one-line timeline of the recent holds of a lock or a group.
 //   - A case is a lock that dlock why would list, as a problem or as a suspect.
 //   - A quiet suspect is a long hold without another sign of trouble, such as that of a leader.
 //   - A quiet group has many long-lived keys that may well be data. Its row comes last.

@@ -14,10 +14,10 @@ const periods, period = 8, 5 * time.Second
 // activity counts a group's locks and ended holds in the latest periods, the newest last.
 type activity struct {
 	holds      [periods]int64
-	held       [periods]int // the locks that the group had at the start of each period
-	latest     int          // the locks that it has now
-	peak       [periods]int // the most locks that it had in each period, also those with a problem
-	live       int          // the locks that it has now, also those with a problem
+	held       [periods]int // how many healthy locks the group had at the start of each period
+	latest     int          // how many healthy locks it has now
+	peak       [periods]int // the most locks, healthy or not, that it had at once in each period
+	live       int          // how many locks, healthy or not, it has now
 	total      int64
 	began, now time.Time
 	// periodBegan is the start of the newest period. It keeps the monotonic reading, which [time.Time.Truncate] would

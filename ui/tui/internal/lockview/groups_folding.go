@@ -22,11 +22,12 @@ const (
 	numFoldings
 )
 
-// Next is the folding after one more key press.
+// Next returns the mode that follows f when the user presses the key that cycles through the modes of folding.
 func (f Folding) Next() Folding { return (f + 1) % numFoldings }
 
 const (
-	// leastSaved is the least number of rows that the table must save for a group's problems to be folded.
+	// In a table that overflows the screen, a group's locks with problems are folded if that saves leastSaved rows or
+	// more.
 	leastSaved = 3
 	// A group whose locks are usually held for less than shortHold is folded.
 	shortHold = 15 * time.Second
@@ -74,8 +75,8 @@ func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupR
 
 		g.decideQuiet(f.isRecent(g.shortAt))
 		wantsOneRow := o.folding == FoldAll || f.isRecent(g.shortAt)
-		// A quiet group is not marked as folded: its row, at the end of the table, would then also swallow locks in
-		// active use.
+		// A quiet group is not marked as folded. Otherwise even its locks with waiters or renewals would lose their own
+		// rows, and be counted only in the group's row at the end of the table.
 		g.folded = wantsOneRow && !g.isQuiet
 		g.foldsProblems = wantsOneRow || f.isRecent(g.crowdedAt)
 		if g.folded || g.isQuiet {

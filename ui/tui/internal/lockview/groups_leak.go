@@ -9,9 +9,10 @@ import (
 )
 
 // A leak of more than [handful] locks is one problem, and gets one row. A smaller leak, such as the few locks of one
-// dead worker, keeps a row for each lock: the lines saved by folding it would only show healthy locks.
+// dead worker, keeps a row for each lock, since those rows matter more than the healthy locks that could replace them.
 
-// largeLeaks returns an empty row for each group's leak that has lately had more than a handful of locks.
+// largeLeaks returns a row, with its counts still zero, for each leak that has had more than [handful] locks at some
+// time within the last [keepsRowFor].
 func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
 	if !o.folds {
 		return nil
@@ -58,8 +59,8 @@ func (f *folder) leakSizes(locks []*inspect.Lock) map[*group]int {
 	return sizes
 }
 
-// isInLeak reports whether the row of its group's leak may stand for a lock. That is so for a leaked lock, and for a
-// suspect without a known waiter. A lock with any other problem needs its own row.
+// isInLeak reports whether a lock would be counted in the shared row of a leak, if its group has such a row. That is so
+// for a leaked lock, and for a suspect without a known waiter. A lock with any other problem needs its own row.
 func isInLeak(l *inspect.Lock, m *member) bool {
 	if m.problem {
 		name := l.HoldStatus().Name
@@ -68,7 +69,7 @@ func isInLeak(l *inspect.Lock, m *member) bool {
 	return m.isSuspect && !m.over && !l.Demand().Certain()
 }
 
-// leakRowOf returns the row among leaks that stands for a lock, or nil.
+// leakRowOf returns the element of leaks that counts lock l, or nil if l is not part of any of those leaks.
 func leakRowOf(leaks []*GroupRow, l *inspect.Lock, m *member) *GroupRow {
 	if len(leaks) == 0 || !isInLeak(l, m) {
 		return nil
@@ -89,9 +90,9 @@ func (g *GroupRow) isLargeLeak() bool {
 	return g.firstCase != nil && g.problem.Value.Name == inspect.StatusLeak
 }
 
-// leadsLargeLeak reports whether l, which may be nil, is the lock on which a large leak is reported. Such a lock has
-// its own row, in place of a [GroupRow], if the leak's other locks are listed under another problem, such as a missing
-// TTL.
+// leadsLargeLeak reports whether l, which may be nil, represents a leak of more than [handful] locks. Only one lock of
+// a leak has the status StatusLeak. That lock has its own row, in place of a [GroupRow], if the leak's other locks are
+// listed under another problem, such as a missing TTL.
 func leadsLargeLeak(sc *screen.Context, l *inspect.Lock) bool {
 	return l != nil && l.Status().Name == inspect.StatusLeak && sc.Verdict(l).LeakSize() > handful
 }

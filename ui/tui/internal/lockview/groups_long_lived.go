@@ -21,8 +21,8 @@ const (
 	quietTTL       = 2 * time.Hour
 )
 
-// mayBeQuiet reports whether a key may belong to a quiet group. It must be outside the chosen patterns, and have no
-// problem, no known waiter and no renewals.
+// mayBeQuiet reports whether a key may belong to a quiet group. The key must still exist, lie outside the patterns that
+// dlock was told to scan, and have no stated limit, no problem, no known waiter and no renewals.
 func mayBeQuiet(l *inspect.Lock) bool {
 	if !l.OnlyFound || l.Stated != nil || words.IsOver(l) {
 		return false

@@ -39,7 +39,7 @@ func (d demand) plus(o demand) demand {
 
 func compareGroups(a, b *GroupRow) int { return strings.Compare(a.Pattern, b.Pattern) }
 
-// Filter is the filter that lists the locks of the row.
+// Filter returns the filter text, such as "order:* is:problem", that is applied when the user opens the row.
 func (g *GroupRow) Filter() string {
 	glob := filter.Quote(mute.GlobOf(g.Pattern))
 	if g.hasAllDegraded {
@@ -49,7 +49,8 @@ func (g *GroupRow) Filter() string {
 	if g.isLargeLeak() {
 		return glob
 	}
-	// These locks are stuck as part of another lock's problem, and is:problem matches only that other lock.
+	// The row's locks are stuck as part of a problem that is reported on another lock. The filter is:problem would
+	// match only that other lock, so filter by the status instead.
 	if words.HasAlarmElsewhere(g.problem.Value) {
 		return glob + " state:" + string(g.problem.Value.Name)
 	}
@@ -75,7 +76,7 @@ func sparkline(sc *screen.Context, counts []int64) (line text.Safe) {
 	return line
 }
 
-// activityFact is the zero Fact if no hold was seen lately.
+// activityFact returns the panel's line on a group's acquisitions per minute, or the zero Fact if that rate is 0.
 func activityFact(sc *screen.Context, a *activity) words.Fact {
 	n := perMinute(a.acquisitions())
 	if n == 0 {
@@ -168,7 +169,8 @@ func (v *View) Problem(i int) bool {
 	return l != nil && l.Status().Problem()
 }
 
-// sortedAs is the lock that gives row i its place, nil for the row of a healthy group.
+// sortedAs returns the lock by which row i is sorted: the row's own lock, or for a group's row its first lock with a
+// problem. It is nil for a row of a group's healthy locks.
 func (v *View) sortedAs(i int) *inspect.Lock {
 	if g := v.groupAt(i); g != nil {
 		return g.first

@@ -41,20 +41,20 @@ type listing struct {
 	rows       []int
 	ids        []inspect.ID
 	groups     []*GroupRow
-	naming     inspect.Groups  // see View.Folds
+	naming     inspect.Groups  // becomes [View.Folds]: the patterns that decide which group a key belongs to
 	matching   []int           // the locks that pass the filter, also those without a row
 	quiet      map[string]bool // the patterns of the quiet groups
-	stuckRows  []int           // see [folder.stuckRows]
+	stuckRows  []int           // indexes of the stuck locks that got a row only because lines were free
 	cases      cases
 	worst      worstProblem
-	unassessed int                      // locks left out by [mostAssessed]
-	arrivals   map[inspect.ID]time.Time // see [folder.inSections]
-	seats      seatNumbers              // see [folder.seat]
+	unassessed int                      // how many locks were not checked for being a case; see [mostAssessed]
+	arrivals   map[inspect.ID]time.Time // when each lock got its row, for the locks that are sorted by that time
+	seats      seatNumbers              // the rows' positions after swaps onto the first page, or nil
 	// unfolded has, by pattern, the rows that groups would have if they were folded.
 	unfolded map[string]*GroupRow
 }
 
-// Arranged is the result of an Arrangement. Counts is about all locks.
+// Arranged is the result of [Arrangement.Arrange]. Counts covers all locks, including those that the filter hides.
 type Arranged struct {
 	Arrangement
 	listing
@@ -65,7 +65,8 @@ type Arranged struct {
 	calm bool
 }
 
-// Arrangement prepares the sorting of a snapshot's locks. With keep, the rows that are shown keep their order.
+// Arrangement collects what is needed to filter and sort the locks of s. If keep is true, the rows now shown will keep
+// their order, and new rows go to the end.
 func (v *View) Arrangement(s inspect.Snapshot, keep bool) Arrangement {
 	if v.sorter == nil {
 		v.sorter = new(sorter)
@@ -104,8 +105,8 @@ func (v *View) Outdated(r Arranged) bool {
 	return r.filter.Source != v.Filter.Source || orderChanged || r.folding != v.Folding
 }
 
-// folds reports whether groups are folded. They are not under a filter or another sort order, since the user then looks
-// for single locks.
+// folds reports whether the table may fold groups. It may not while a filter or a non-default sort order is active,
+// since the user is then looking for single locks.
 func (v *View) folds() bool {
 	return v.Folding != FoldNone && v.Filter.Empty() && v.bySeverity()
 }
@@ -129,7 +130,8 @@ func (v *View) SetRows(r Arranged) {
 	rows := r.rows
 	ids := r.ids
 	ended := v.Cursor < len(v.Rows) && v.LockAt(v.Cursor) != nil && words.IsOver(v.LockAt(v.Cursor))
-	// Another group now shares a row. Measure the names again, so that its hidden keys no longer widen LOCK.
+	// The table has more group rows than before. Measure the names again, so that the keys which those rows replace no
+	// longer widen LOCK.
 	if len(r.groups) > len(v.groups) {
 		v.measuredAt = time.Time{}
 	}
@@ -188,7 +190,7 @@ func (v *View) SetRows(r Arranged) {
 	chosenRowFell := from > to && !v.NothingChosen() && !v.CursorElsewhere
 	if chosenRowFell && rows[from] >= 0 && locks[rows[from]].State == inspect.Expired {
 		row := rows[from]
-		// The sorter keeps both slices, so they must not change.
+		// The sorter reuses rows and ids for the next snapshot, so reorder copies of them.
 		rows = slices.Clone(rows)
 		ids = slices.Clone(ids)
 		copy(rows[to+1:from+1], rows[to:from])
@@ -198,7 +200,7 @@ func (v *View) SetRows(r Arranged) {
 	}
 
 	v.Rows = rows
-	if v.NothingChosen() { // this saves Set the search for the selected row
+	if v.NothingChosen() { // without old IDs, v.Set does not search the new rows for the selected one
 		v.IDs = nil
 	}
 	v.Set(ids)

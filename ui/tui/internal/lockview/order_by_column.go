@@ -50,7 +50,7 @@ func OrderNamed(word string) (by Order, found bool) {
 	return Order(i), i >= 0
 }
 
-// ranked is a lock with what it is sorted by.
+// ranked is a lock's index in the snapshot (i), together with the values by which the lock is sorted.
 type ranked struct {
 	i      int32
 	gone   bool
@@ -66,7 +66,7 @@ func rankedAt(locks []*inspect.Lock, i int, by Order) ranked {
 	return r
 }
 
-// The ranks in the order by holder.
+// The order by holder lists locks with a named holder first, then those with only a token, then those with neither.
 const (
 	namedHolder int64 = iota
 	onlyValue

@@ -15,7 +15,7 @@ import (
 // positions: the locks that the first scan found are sorted by name, and later locks are added below them. If the list
 // is longer than the screen, order_first_page.go may swap a held lock onto the screen in place of a free lock.
 
-// section is a part of the default order.
+// section is a run of consecutive rows in the default order. The constants list the sections from top to bottom.
 type section uint8
 
 const (
@@ -40,10 +40,10 @@ func (s section) goesByArrival() bool { return ofSteadyRows <= s && s <= ofSpare
 // locks' status and key.
 type place struct {
 	section section
-	whyCase *rankedCase // of a problem or a suspect
-	seat    int         // see [seatNumbers]; 0 for a row without one
-	arrived time.Time   // see [group.arrived] and [folder.arrivals]
-	pattern string      // of a group
+	whyCase *rankedCase // the row's case, or nil if the row is not sorted as a problem or a suspect
+	seat    int         // the row's position after swaps onto the first page, or 0; see [seatNumbers]
+	arrived time.Time   // when the lock or group appeared; zero if the first scan found it
+	pattern string      // the group's pattern; "" for the row of a lock
 }
 
 func comparePlaces(a, b place) int {
@@ -56,8 +56,8 @@ func comparePlaces(a, b place) int {
 	)
 }
 
-// place returns the place of a lock. c is nil unless the lock is a problem or a suspect. unfolded is the
-// [group.unfoldedRow] of its group.
+// place returns a lock's sort key in the default order. c is nil unless the lock is a problem or a suspect. unfolded is
+// nil unless the lock's group is large enough to be folded, but is not; see [group.unfoldedRow].
 func (m *member) place(c *rankedCase, unfolded *GroupRow, folds bool) place {
 	switch {
 	case m.certain && m.problem && !m.over:
@@ -68,7 +68,8 @@ func (m *member) place(c *rankedCase, unfolded *GroupRow, folds bool) place {
 		return place{section: ofEndedLocks}
 	case !m.certain:
 		return place{section: ofPossibleLocks}
-	// The locks of a large group come and go. They get a later section, so that they do not shift the steady rows.
+	// The locks of a large unfolded group come and go. They are listed below the other healthy locks, so that the rows
+	// of those other locks do not shift.
 	case unfolded != nil && folds:
 		return place{section: ofUnfoldedGroups}
 	}
@@ -183,8 +184,8 @@ func (f *folder) inSections(o *Arrangement, l *listing) ([]int, map[inspect.ID]t
 	}
 	slices.SortStableFunc(others, func(a, b placed) int {
 		order := comparePlaces(a.place, b.place)
-		// Two locks have the same place. Compare only their keys, so that a row does not move when its lock becomes
-		// free.
+		// The two rows have equal sort keys. Break the tie by the locks' names and not by their status, so that a row
+		// does not move when its lock becomes free.
 		if order == 0 && a.section.goesByArrival() {
 			return compareNames(o.Snap.Locks[a.row].ID.Key, o.Snap.Locks[b.row].ID.Key)
 		}
@@ -235,7 +236,7 @@ func withFree(locks []*inspect.Lock, held, free []int) []int {
 	return rows
 }
 
-// placeOf is the place of row i, for a comparison with the rows of another deployment.
+// placeOf returns the sort key of row i in the default order. It is used to interleave the rows of several deployments.
 func (v *View) placeOf(i int) place {
 	seat := v.seats[v.IDs[i]]
 	if seat > 0 {

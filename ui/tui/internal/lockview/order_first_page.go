@@ -22,9 +22,9 @@ const keepsSeatFor = 2 * time.Second
 // seatNumbers has the positions of rows, counted from 1.
 type seatNumbers map[inspect.ID]int
 
-// seating is what the list remembers of its first page.
+// seating remembers the rows' positions between snapshots, so that a row swapped onto the first page stays there.
 type seating struct {
-	numbers seatNumbers // nil while the default order applies
+	numbers seatNumbers // each row's last position; nil while no swaps are needed
 	// neededAt is when the default order last had an idle row on the first page while a row in use was below that page.
 	neededAt time.Time
 }
@@ -45,8 +45,8 @@ type occupant struct {
 	isSelected  bool
 }
 
-// seat swaps rows in use onto the first page of a listing in the default order. It returns the rows' seats, or nil if
-// the default order applies.
+// seat reorders l.rows, which must be in the default order, so that rows of held or awaited locks replace idle rows on
+// the first page. It returns the rows' new positions, or nil if it left the order unchanged.
 func (f *folder) seat(o *Arrangement, l *listing) seatNumbers {
 	if !o.folds {
 		return nil
@@ -127,14 +127,14 @@ func hidesRowInUse(all []occupant, room int) bool {
 	return hasIdleRow && slices.ContainsFunc(all[room:], func(one occupant) bool { return one.isInUse })
 }
 
-// restore sorts rows by the seats that they had. New rows follow in their order.
+// restore sorts occupants by their positions in the previous snapshot. New rows go to the end, in their present order.
 func (s *seating) restore(occupants []occupant) {
 	number := func(one occupant) int { return cmp.Or(s.numbers[one.id], len(s.numbers)+1) }
 	slices.SortStableFunc(occupants, func(a, b occupant) int { return cmp.Compare(number(a), number(b)) })
 }
 
-// swapSeats swaps each row in use from below with a row of page, for as long as [seatFor] finds a seat. The locks of
-// large groups are handled last, so that they get only the seats that remain.
+// swapSeats moves rows that are in use from below, the rows after the first page, into page. Each swaps with the row
+// that [seatFor] picks. The locks of large unfolded groups go last, so that other rows have priority.
 func swapSeats(page, below []occupant) {
 	for _, ofMany := range []bool{false, true} {
 		for n, one := range below {
@@ -150,7 +150,8 @@ func swapSeats(page, below []occupant) {
 	}
 }
 
-// seatFor returns the seat on the page that a row in use may take, or -1.
+// seatFor returns the index of the row in page with which the row one should swap, or -1 if there is none. An idle row
+// may be swapped out. So may a lock of a large unfolded group, unless the incoming row is such a lock too.
 func seatFor(one occupant, page []occupant) int {
 	best := -1
 	for at, other := range page {
@@ -162,7 +163,8 @@ func seatFor(one occupant, page []occupant) int {
 	return best
 }
 
-// compareClaims sorts first the row that the user is least likely to miss on the page.
+// compareClaims orders rows by which should leave the first page soonest: idle rows, then other rows not in use. Ties
+// go to a lock that is unlikely to be held again, and then to the lock that has been free longest.
 func compareClaims(a, b occupant) int {
 	return cmp.Or(
 		fn.TrueFirst(a.isIdle, b.isIdle),

@@ -22,7 +22,7 @@ type sorter struct {
 	// moved maps a lock's index in the previous snapshot to its index in the new one, or to [dropped] if the lock is
 	// gone.
 	moved []int32
-	// The last result, which is shared and never changed.
+	// The slices returned for the previous snapshot. The view still reads them, so they must not be modified.
 	matches, rows []int
 	ids           []inspect.ID
 }
@@ -83,7 +83,8 @@ func (s *sorter) arrange(o Arrangement) (listing, lockinfo.Counts) {
 	return l, counts
 }
 
-// follow takes the removed locks out of the order, and gives the others their new indexes.
+// follow updates s.order for a new snapshot: it drops the locks that e removed, and gives the other locks their indexes
+// in the new snapshot.
 func (s *sorter) follow(e inspect.LockEdit) {
 	s.moved = slices.Grow(s.moved[:0], len(s.order))[:len(s.order)]
 	next := 0
@@ -110,7 +111,7 @@ func (s *sorter) follow(e inspect.LockEdit) {
 	s.order = kept
 }
 
-// insert merges locks into the order.
+// insert adds the locks in added to s.order, keeping s.order sorted.
 func (s *sorter) insert(locks []*inspect.Lock, added []ranked) {
 	compare := func(a, b ranked) int { return compareRanked(locks, a, b, s.by, s.reverse) }
 	slices.SortFunc(added, compare)

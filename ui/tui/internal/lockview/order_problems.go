@@ -127,8 +127,8 @@ func surveyOf(s inspect.Snapshot, indexes []int, omitted []*inspect.Lock) cases 
 		a.Status = lockdesc.StatusOf(l)
 		return a
 	}
-	// Traced is set although no trace may have run. Otherwise the survey could list a lock as a suspect only because
-	// its waiters are unknown. The summary in the panel says "waiters unknown" instead.
+	// Tell the survey that a trace has run, even if none has. Otherwise it could list a lock as a suspect only because
+	// the lock's waiters are unknown. The summary in the panel says "waiters unknown" instead.
 	survey := diagnosis.NewSurvey(s, diagnosis.Run{Began: s.At, Traced: time.Second, OfLiveView: true}, assess)
 	survey.CountInLeaks(omitted)
 
@@ -151,7 +151,8 @@ func surveyOf(s inspect.Snapshot, indexes []int, omitted []*inspect.Lock) cases 
 	return listed
 }
 
-// hasOwnWatchdog reports whether dlock renews the lock on time, which it does only while the holder's process runs.
+// hasOwnWatchdog reports whether the lock was acquired with dlock's own library and is being renewed on time. The
+// library's watchdog runs in the holder's process, so that process is alive.
 func hasOwnWatchdog(c *diagnosis.Case) bool {
 	return c.Lock.Library == dialect.Dlock && c.Holder.Renews()
 }

@@ -18,19 +18,20 @@ const waitersReturn = 30 * time.Second
 // caseRank is the place of a case in the default order.
 type caseRank struct {
 	section section
-	// own is the case as it was when it got its severity.
+	// own is a copy of the lock's case from when its severity last changed. Sorting by this copy keeps the row still
+	// while waiters and ages change.
 	own *diagnosis.Case
 	// lead is the case by which the row is sorted. It equals own, except in a leak: all locks of a leak have the same
 	// lead, so that their rows stay together.
 	lead *diagnosis.Case
 }
 
-// severity has the facts about a case whose change may move its row.
+// severity has the fields of a case that say how serious it is. A row is ranked anew when any of these fields changes.
 type severity struct {
 	class     diagnosis.Class
-	problem   inspect.Status // zero for any other status, such as held and released
+	problem   inspect.Status // the lock's status if that status is a problem, and otherwise zero
 	suspicion diagnosis.Suspicion
-	outlasts  bool // a suspect outlasts similar holds
+	outlasts  bool // the lock is a suspect, and has been held longer than similar locks
 	leak      string
 }
 
@@ -80,7 +81,8 @@ func (before leakLeads) after(listed cases) leakLeads {
 	return leads
 }
 
-// rankListed gives a place to a case that the latest survey lists. old is nil for a new one.
+// rankListed sets c.rank, the sort position of a case found in the current snapshot. old is the same lock's case from
+// the previous snapshot, or nil.
 func (c *rankedCase) rankListed(old *rankedCase, leads leakLeads) {
 	var earlier *diagnosis.Case
 	if old != nil {
@@ -118,7 +120,7 @@ func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Tim
 	}
 
 	stays := waitersReturn
-	if was == diagnosis.Problem { // its queue may take long to drain
+	if was == diagnosis.Problem { // a former problem stays longer, since its waiters may need long to get their turns
 		stays = keepsRowFor
 	}
 	givesWay := was == diagnosis.Problem && !isChoosing

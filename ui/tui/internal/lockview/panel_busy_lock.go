@@ -20,8 +20,8 @@ func (v *View) busiest(sc *screen.Context) *inspect.Lock {
 	return fn.Find(v.visibleLocks(), func(l *inspect.Lock) bool { return l.ID == sc.Handovers.Busiest() })
 }
 
-// addBusiest adds lines about one lock to the summary: the lock with the longest wait, or else the lock busiest, which
-// may be nil. It adds nothing if the summary reports a problem with a lock.
+// addBusiest adds lines about one lock to the summary. That is the lock with the longest wait or, if there is none, the
+// argument busiest, which may be nil. It adds nothing if the summary reports a problem with a lock.
 func (p *infoPanel) addBusiest(sc *screen.Context, busiest *inspect.Lock) {
 	// Prefer a lock with waiters. Otherwise the panel could say that no client waits while the screen's header counts
 	// some.
@@ -32,7 +32,7 @@ func (p *infoPanel) addBusiest(sc *screen.Context, busiest *inspect.Lock) {
 		return
 	}
 	isOnlyPolled := l.TraceResult == nil && sc.Counts.LongestAwaited == nil && hidesWaiters(sc, l)
-	if isCalm(p.brief) && isOnlyPolled && !diagnosis.OnlyCountsUp(l) { // its row says all that is known
+	if isCalm(p.brief) && isOnlyPolled && !diagnosis.OnlyCountsUp(l) { // the lines would only repeat the lock's row
 		return
 	}
 	const longest = 36

@@ -39,14 +39,15 @@ func clearingStep(sc *screen.Context, l *inspect.Lock) text.Safe {
 	return "Press c to clear this row."
 }
 
-// groupKeys returns the keyboard shortcuts for the border of a group's panel. Where tracing is available, they include
-// it for every group, since polling misses short holds.
+// groupKeys returns the keyboard shortcuts for the border of a group's panel. If tracing is available, "o: trace" is
+// offered for every group, since polling misses short holds.
 func groupKeys(sc *screen.Context, g *GroupRow) text.Safe {
 	mutes := g.first != nil && screen.CanBeMuted(g.first)
 	return words.Join(keyGap, fn.OnlyIf(sc.Briefing().Samples, "o: trace"), fn.OnlyIf(mutes, "I: mute"), "enter: open")
 }
 
-// traceWouldSettle reports whether polling has left a doubt about a lock's holders or waiters.
+// traceWouldSettle reports whether the panel should offer a trace: the lock has not been traced, and it either has a
+// problem that polling cannot confirm, or may have waiters that polling cannot see.
 func traceWouldSettle(l *inspect.Lock) bool {
 	if l.TraceResult != nil || !l.OnRedis() {
 		return false

@@ -25,7 +25,7 @@ func (v *View) summaryPanel(sc *screen.Context) infoPanel {
 		p.brief.Head = waitersUnknown
 		p.brief.SaysNoAlarm = true
 	}
-	// A hot lock counts as held, even while its row says that it is free.
+	// A hot lock is acquired again and again, and may have waiters even if this refresh happened to find it free.
 	if p.brief.LacksOnlyWaiters && p.brief.SaysNoAlarm && slices.ContainsFunc(v.visibleLocks(), (*inspect.Lock).Hot) {
 		p.brief.Head = waitersUnknown
 	}
@@ -119,7 +119,7 @@ func (v *View) withSuspects(sc *screen.Context, b words.Brief) words.Brief {
 		more = "at least " + more
 	}
 	f := words.Fact{Label: "suspect", Text: name + fn.OnlyIf(others > 0, " and "+more), Short: name}
-	if first.Suspicion >= diagnosis.Quiet { // most quiet suspects are healthy
+	if first.Suspicion >= diagnosis.Quiet { // avoid the word "suspect", since most quiet suspects are healthy
 		f.Label = "long hold"
 	}
 	if !isCalm(b) {

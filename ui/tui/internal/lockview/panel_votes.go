@@ -36,7 +36,7 @@ func votesAbove(sc *screen.Context, l *inspect.Lock, w, h int, other func(w, h i
 	return append(votesPane(sc, l, w, own), other(w, h-own)...)
 }
 
-// votesPane says for whom each node votes, and for how long.
+// votesPane draws a line for each node, with the client whose token the node stores and the key's TTL on that node.
 func votesPane(sc *screen.Context, l *inspect.Lock, w, h int) []string {
 	const longestName, ttlWidth, barWidth, leastVoter = 12, 7, 8, 16
 	name := func(c inspect.Copy) text.Safe { return text.CleanMax(c.Node, 40) }

@@ -36,10 +36,10 @@ func concernOf(v screen.Verdict) concern {
 	return hasAdvice
 }
 
-// worstProblem is the first problem of the default order, whatever the filter.
+// worstProblem is the lock with the most severe problem, chosen among all locks, including those that the filter hides.
 type worstProblem struct {
-	lock     *inspect.Lock // nil without a problem
-	isHidden bool          // by the filter
+	lock     *inspect.Lock // nil if no lock has a problem
+	isHidden bool          // the filter hides the lock
 }
 
 func (f *folder) worstProblem(locks []*inspect.Lock, matching []int) worstProblem {
@@ -66,7 +66,9 @@ func (f *folder) worstProblem(locks []*inspect.Lock, matching []int) worstProble
 	return at(worst)
 }
 
-// trouble names the worst problem of a deployment, and how to get to it. It has no text if nothing is wrong.
+// trouble is a sentence for the panel about a deployment's worst problem. For a lock's problem (isOfLock), it names the
+// status, the lock, and the key to press to reach the lock's row. Otherwise it has the summary's status word and
+// advice. Its text is empty if nothing is wrong.
 type trouble struct {
 	words.Fact
 	isOfLock bool

@@ -42,7 +42,7 @@ func (v *View) WithFreeLocks(s inspect.Snapshot) inspect.Snapshot {
 		delete(free, s.Locks[i].ID)
 	}
 
-	s.Locks = slices.Clip(s.Locks) // so that the first insertion copies them
+	s.Locks = slices.Clip(s.Locks) // makes the first Insert below copy the slice instead of changing the caller's
 	for _, l := range free {
 		kept := withoutDemand(*l)
 		updateNodes(kept, s.Target.Nodes)
@@ -52,8 +52,8 @@ func (v *View) WithFreeLocks(s inspect.Snapshot) inspect.Snapshot {
 	return s
 }
 
-// FreeLocks returns the ended locks whose rows may stay. The caller must have their keys polled, or a new hold would go
-// unseen.
+// FreeLocks returns the ended locks on or near the screen, whose rows may be kept between holds. The caller must keep
+// polling their keys, or a row would still say free after its lock is acquired again.
 func (v *View) FreeLocks() (free []*inspect.Lock) {
 	for _, r := range v.nearRows() {
 		if r.lock != nil && (ended(r.lock) || isFreeAfterOverlap(r.lock)) {

@@ -18,8 +18,8 @@ import (
 // mostLeaderRows bounds these rows, so that a small screen keeps room for locks. The header counts all missing leaders.
 const mostLeaderRows = 3
 
-// missingLeaders returns the missing leaders that get a row. A leader is left out if its unrenewed lock is the first
-// row, since that row's panel has the next step.
+// missingLeaders returns the missing leaders that get a special row. A leader is left out if the table's first row is
+// that leader's lock, which still exists but is no longer renewed: the panel then already says what to do.
 func (v *View) missingLeaders(s *inspect.Snapshot) []inspect.Leadership {
 	if !v.Filter.Empty() {
 		return nil

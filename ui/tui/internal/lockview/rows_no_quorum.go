@@ -72,8 +72,9 @@ func withoutEmptyGroups(rows []int, groups []*GroupRow, more map[likeness]*Group
 	return slices.DeleteFunc(rows, func(row int) bool { return row < 0 && empty[groups[-1-row]] })
 }
 
-// isRecoveredAttempt reports whether a lock is not held, and a node that stores its only token does not count as a vote
-// for that token. That happens when a waiting client writes its token to a restarted node that may not vote yet.
+// isRecoveredAttempt reports whether the token that a node stores is only an attempt to acquire the lock: the lock is
+// not held, has one token, and the node is not among that token's votes. That happens when a waiting client writes its
+// token to a restarted node that may not vote yet.
 func isRecoveredAttempt(l *inspect.Lock, node int) bool {
 	if l.State == inspect.Held || len(l.Owners) != 1 {
 		return false

@@ -16,7 +16,7 @@ import (
 // spareLocks has the indexes of the locks that may get a spare row, by group.
 type spareLocks map[*group][]int
 
-// offer adds lock i of a folded or quiet group, if it is certain and healthy.
+// offer makes lock i, which is in a folded or quiet group, a candidate for a spare row, if it is certain and healthy.
 func (s spareLocks) offer(i int, m *member) {
 	// The keys of a quiet group may be quiet suspects merely because they last long, so they count as healthy here.
 	isHealthy := !m.isCase || m.isInQuietGroup()
@@ -51,7 +51,8 @@ func (f *folder) spareRows(locks []*inspect.Lock, spare spareLocks, n int) []int
 	return append(rows, f.fromEachGroup(locks, quiet, n-len(rows))...)
 }
 
-// fromEachGroup chooses up to n locks, from each group in turn. Those that have a row already come first.
+// fromEachGroup chooses up to n locks for spare rows, taking one from each group in turn. Within a group it prefers the
+// locks that already had a row, so that rows change as little as possible.
 func (f *folder) fromEachGroup(locks []*inspect.Lock, spare spareLocks, n int) (rows []int) {
 	hasRow := func(i int) bool {
 		_, has := f.arrivals[locks[i].ID]

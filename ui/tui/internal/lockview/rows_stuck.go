@@ -37,7 +37,8 @@ func (f *folder) fittingStuckRows(o *Arrangement, rows, stuck []int) int {
 	if len(stuck) <= free {
 		return len(stuck)
 	}
-	// The stuck locks that do not fit are counted in one group row for each likeness, and those rows need lines too.
+	// The stuck locks that do not fit share one row for each combination of group and status. Those rows need lines
+	// too.
 	shared := make(map[likeness]bool)
 	for _, i := range stuck {
 		m := &f.members.Values[i]

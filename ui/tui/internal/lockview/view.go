@@ -33,15 +33,15 @@ type View struct {
 	locks  []*inspect.Lock
 	counts lockinfo.Counts
 	at     time.Time
-	calm   bool // see [Arranged]
+	calm   bool // the summary has no warning or alarm
 	sorter *sorter
 
 	groups     []*GroupRow
-	unfolded   map[string]*GroupRow // see [listing]
-	quiet      map[string]bool      // see [listing]
+	unfolded   map[string]*GroupRow // by pattern, the row that each unfolded group would have if it were folded
+	quiet      map[string]bool      // the patterns of the quiet groups
 	cases      cases
 	worst      worstProblem
-	unassessed int // locks left out by [mostAssessed]
+	unassessed int // how many locks were not checked for being a case; see [mostAssessed]
 	arrivals   map[inspect.ID]time.Time
 	seats      seatNumbers
 	mostRows   highWater
@@ -53,10 +53,10 @@ type View struct {
 	seen       content
 	filledAt   [numColumns]time.Time // when a sparse column last had a value in most rows
 
-	Rows            []int // the lock or group of each entry of IDs; see [listing]
-	Matching        []int // indexes of the locks that pass the filter, with a row or not
+	Rows            []int // for each row, the index of its lock in the snapshot, or -1-n for groups[n]
+	Matching        []int // indexes of the locks that pass the filter, even those without a row
 	Folding         Folding
-	Opened          string // the filter with which a group was last opened
+	Opened          string // the filter that was applied when the user opened a group's row, or ""
 	OtherLists      int    // how many other deployments have their rows in the same table
 	Resorted        bool   // the sort column has just changed, so the cursor goes to the top
 	CursorElsewhere bool   // the cursor is in the rows of another deployment
@@ -66,7 +66,7 @@ type View struct {
 	MovedAt         time.Time           // when the cursor last moved; zero while no row is chosen
 	SearchAll       inspect.Maybe[bool] // whether to search all keys; unknown until the user toggles it
 
-	stuckRows []int // see [folder.stuckRows]
+	stuckRows []int // indexes of the stuck locks that got a row only because lines were free
 	// height is the number of lines for all rows, including those of missing leaders.
 	height  int
 	leaders LeaderRows
@@ -101,8 +101,9 @@ func (v *View) Step(d int) {
 	}
 }
 
-// NothingChosen reports whether the user has neither selected a row nor typed a filter. The filter that opening a group
-// sets does not count. The panel then describes the worst problem, or shows the summary.
+// NothingChosen reports whether the user has neither selected a row nor typed a filter. A filter that was applied by
+// opening a group's row does not count as typed. While nothing is chosen, the panel describes the worst problem, or
+// shows the summary.
 func (v *View) NothingChosen() bool {
 	return v.MovedAt.IsZero() && (v.Filter.Empty() || v.Filter.Source == v.Opened)
 }
@@ -173,7 +174,8 @@ func (v *View) table(sc *screen.Context, m *screen.MergedRows, below *laneSectio
 	return sc.FramedIn(h, title, remark, content)
 }
 
-// lockRow begins the row of a lock.
+// lockRow returns a new line of width w with the first two cells of a row: the cursor if the row is selected, and a "*"
+// if the user has marked the row.
 func lockRow(sc *screen.Context, w int, id inspect.ID, selected bool) *draw.Line {
 	if !selected {
 		return sc.MarkedRow(w, false, mark(sc, id))
@@ -213,7 +215,7 @@ func (v *View) lines(sc *screen.Context, w, h int) (title, remark text.Safe, con
 	return title, remark, content
 }
 
-// titleCounts is what the title counts.
+// titleCounts has the numbers of locks and keys for the table's title.
 type titleCounts struct {
 	words.Rows
 	held int
@@ -255,7 +257,7 @@ func (v *View) titlesFor(
 	room := w - frame - text.Width(title)
 	beyond := v.scopeNote(sc, scan, omitted, room-text.Width(position("")))
 	if text.Width(beyond+position(remark)) > room {
-		remark = "" // the note about missing rows matters more than the sort order
+		remark = "" // drop "by severity" or the like, to leave room for the note on unlisted keys
 	}
 	return words.Join(", ", title, beyond), position(remark)
 }
@@ -286,7 +288,8 @@ func patternsWithin(w int, patterns []string) text.Safe {
 // Render draws the table and, where there is room, the panel and the newest events or the votes.
 func (v *View) Render(sc *screen.Context) []string { return v.render(sc, nil) }
 
-// render draws the view, with the merged rows in place of its own unless m is nil.
+// render draws the table and the panes around it. m has the merged rows of several deployments, which are drawn instead
+// of v's rows; it is nil for a single deployment.
 func (v *View) render(sc *screen.Context, m *screen.MergedRows) []string {
 	lay := sc.Layout
 	w, h := lay.Width, lay.Body()
@@ -337,14 +340,14 @@ func (v *View) render(sc *screen.Context, m *screen.MergedRows) []string {
 		return append(table, draw.SideBySide(w, p.boxed(sc, w-sideWidth, lay.Below), side(sideWidth, lay.Below))...)
 	}
 
-	// On a small screen the panel gets what it needs of the rows that the table leaves free.
+	// On a small screen the panel is below the table, and may grow into the lines that the table's rows do not fill.
 	lines := p.lines(sc, w, lay.Below-1+sc.SpareLines+max(0, tableHeight(lay)-rows))
 	out := v.table(sc, m, below, w, h-max(lay.Below, 1+len(lines)-sc.SpareLines))
 	return append(append(out, sc.Rule(w, p.title, p.remark)), lines...)
 }
 
-// hasRoomForPanel reports whether the panel is shown. On a short screen it uses the recent maximum of rows, so that the
-// panel does not come and go with each lock.
+// hasRoomForPanel reports whether the panel is shown. On a short screen, the panel needs lines that the table does not
+// fill. The table's recent maximum of rows is used for that, so that the panel does not come and go with each lock.
 func (v *View) hasRoomForPanel(lay screen.Layout, m *screen.MergedRows) bool {
 	const leastLines = 3 // the title, the verdict and the action
 	if !lay.PanelIfRoom {
@@ -370,7 +373,7 @@ func mark(sc *screen.Context, id inspect.ID) text.Safe {
 // scopeNote returns the note in the title about what the table leaves out, such as skipped keys, other databases and
 // the omitted prefix. It picks the longest form that fits into w cells.
 func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, omitted string, w int) text.Safe {
-	// Each list has its longest form first.
+	// scope and names each list alternative wordings for one part of the note, longest first.
 	scope := []text.Safe{""}
 	names := []text.Safe{""}
 	if words.AllKeys(scan) {

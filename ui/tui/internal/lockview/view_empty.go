@@ -163,7 +163,8 @@ func (v *View) nothingFound(sc *screen.Context, p *draw.Page) {
 	}
 }
 
-// limitsOfSearch says what a search of all keys would add, or "".
+// limitsOfSearch returns a hint that says which keys were not read or listed, and that pressing a searches all keys. It
+// is "" if no keys were left out.
 func limitsOfSearch(s inspect.Progress) text.Safe {
 	limits := words.OtherNamesUnread(s)
 	if s.MorePossible > 0 {
@@ -301,7 +302,7 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 		return "DNS: check that the hostname is correct and resolves on this machine."
 	case has("refused"):
 		return "Connection refused: check that the server is running on that port."
-	case has("tunnel"): // the error lists the possible causes
+	case has("tunnel"): // a failure through a tunnel; the error's own text already lists possible causes
 		full := fn.OnlyIf(t.Store == dialect.Redis, " and has not reached maxclients")
 		return "Check that the server is running" + full + ", " +
 			"and that the URL has rediss:// exactly if the server uses TLS."
@@ -326,7 +327,7 @@ func databaseTip(sc *screen.Context) text.Safe {
 	return words.Join(": ", "another database: use a URL ending in /1, /2, and so on", others)
 }
 
-// newLocksNote says when a new lock appears.
+// newLocksNote returns a sentence that tells the user how soon a newly acquired lock will show up in the table.
 func newLocksNote(sc *screen.Context) text.Safe {
 	p := sc.Snap.Scan
 	switch {

@@ -15,9 +15,11 @@ import (
 type Extras struct {
 	// Narrator supplies the panel and the lanes, unless it is nil.
 	Narrator screen.Narrator
-	// QueuesFirst gives room to WAITERS and to the TTL's bar before AGE, and before long names of holders.
+	// QueuesFirst changes which columns have priority in a narrow table: WAITERS and the TTL's bar get room first, and
+	// AGE and long holder names only afterwards.
 	QueuesFirst bool
-	// AlwaysShowsVotes gives the pane of votes to any selected lock, and not only to one whose votes are in trouble.
+	// AlwaysShowsVotes shows the pane with each node's vote for any selected lock. Otherwise the pane appears only if
+	// the lock has too few votes or a node is unreachable.
 	AlwaysShowsVotes bool
 	// OmitsPrefix leaves out the prefix that all keys share, also where there is room for it.
 	OmitsPrefix bool
@@ -26,7 +28,7 @@ type Extras struct {
 // IsNarrated reports whether the panel is that of the narrator.
 func (v *View) IsNarrated() bool { return v.Narrator != nil && v.NothingChosen() }
 
-// strips draws a lane for each row.
+// strips draws a lane for each row, and returns the lanes with their title. In the demo, the narrator draws them.
 func (v *View) strips(
 	sc *screen.Context, rows []row, nodes lanes.Chart, charts []lanes.Chart, o lanes.Options,
 ) (title text.Safe, p lanes.Picture) {

@@ -52,7 +52,8 @@ func mergedScan(m *screen.MergedRows) inspect.Progress {
 	return all
 }
 
-// mergedColumns is [View.columns] for merged rows.
+// mergedColumns fits the columns of the table that shows several deployments. Like [View.columns], it also returns the
+// prefix that the table omits from the keys, or "".
 func (v *View) mergedColumns(sc *screen.Context, m *screen.MergedRows) (*draw.Table[screen.RowRef], string) {
 	w := sc.Layout.Inner() - sc.Layout.Beside
 	left := w - m.NameWidth - 1
@@ -74,7 +75,8 @@ func (v *View) mergedColumns(sc *screen.Context, m *screen.MergedRows) (*draw.Ta
 	})
 }
 
-// mergedLines are the title, the remark and the lines of a table that is w cells wide.
+// mergedLines draws the table of several deployments, w cells wide. title and remark are the two texts in its top
+// border.
 func (v *View) mergedLines(
 	sc *screen.Context, m *screen.MergedRows, w int,
 ) (title, remark text.Safe, content []string) {
