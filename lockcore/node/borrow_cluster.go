@@ -79,7 +79,7 @@ func (l *lender) clientOfKey(ctx context.Context, key string) (*redis.Client, er
 func (d *Driver) lenderDialer() func(ctx context.Context, network, addr string) (net.Conn, error) {
 	theirs := d.lender.client.Options()
 	if theirs.Dialer != nil {
-		return theirs.Dialer // go-redis leaves TLS to a custom dialer
+		return theirs.Dialer // not wrapped in TLS: go-redis expects a custom dialer to do the handshake itself
 	}
 	return d.node.dialer(nil, theirs.TLSConfig)
 }

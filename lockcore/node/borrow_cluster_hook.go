@@ -41,8 +41,9 @@ func (e *exit) divert(ctx context.Context, r request, next sender) error {
 	return next(ctx, r)
 }
 
-// exits keeps an [exit] after the last hook of one client, and adds a new one if the program adds a hook. Hooks cannot
-// be removed, so all nodes of a client share the exit.
+// exits makes sure that the last hook of a program's cluster client is an [exit]: if the program has added a hook after
+// the exit, it appends a new exit. Hooks cannot be removed, so all nodes of a client share one exit instead of each
+// adding its own.
 type exits struct {
 	mu   sync.Mutex
 	last *exit

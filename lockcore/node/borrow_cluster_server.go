@@ -13,8 +13,8 @@ import (
 // borrowServer makes the node of one server of a borrowed cluster.
 //
 // Scripts use the program's client for that server. The program's slot map may be older than the node's and lack the
-// server, so the node also has a spare client. The spare sends the scripts until the program's client is found. It
-// always sends all other commands and subscriptions.
+// server, so the node also opens a client of its own, which this file calls the spare. The spare sends the scripts
+// until the program's client is found. All other commands and subscriptions always use the spare.
 func (n *Node) borrowServer(t target, o Options) *Node {
 	server := newNode(t, o)
 	d := DriverOf(server)
@@ -27,8 +27,9 @@ func (n *Node) borrowServer(t target, o Options) *Node {
 	return server
 }
 
-// clientChooser sends each request for one server with either the program's client or the spare. It is a hook on a view
-// of the spare (see [Driver.view]), so a request that it passes on uses the spare's connections.
+// clientChooser sends each request for one server with either the program's client or the spare, which is the node's
+// own client of that server. It is a hook on a client that shares the spare's pool, so it chooses the spare by calling
+// the next hook.
 type clientChooser struct {
 	server   *Node
 	viaSpare relay
@@ -114,7 +115,7 @@ func (c *clientChooser) finishLookup(found relay) {
 	c.lookupPause = min(2*c.lookupPause, longestPause)
 }
 
-// dropProgramClient makes the next script start a lookup at once.
+// dropProgramClient forgets the program's client of this server, so that the next script looks it up again at once.
 func (c *clientChooser) dropProgramClient() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -129,7 +130,8 @@ func (c *clientChooser) lookUp(key string) relay {
 	client, err := d.lender.clientOfKey(server.life, key)
 	switch {
 	case errors.Is(err, redis.ErrClosed):
-		// The program has closed its cluster client, so the spare must not go on locking either.
+		// The program has closed its cluster client. Fail all scripts with that error, instead of sending them with the
+		// node's own client.
 		return endingIn(func(context.Context, request) error { return err })
 	case err != nil:
 		return nil
@@ -140,7 +142,8 @@ func (c *clientChooser) lookUp(key string) relay {
 		// hooks, and send on the spare client's connections.
 		return hooksOf(client)
 	default:
-		// The program's map has the key on another server.
+		// The program's slot map names another server for the key than the node's map does. Have the program's map
+		// reloaded, and report that no client was found.
 		d.lender.client.ReloadState(server.life)
 		return nil
 	}

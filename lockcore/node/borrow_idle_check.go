@@ -14,7 +14,7 @@ import (
 // do not, so a request may get a closed connection. A lock's command cannot be retried after a failure, so a PING first
 // tests a connection that may have been idle.
 
-// shortestIdleTimeout is the least that a server's timeout setting can be.
+// shortestIdleTimeout is the shortest idle time after which a server can be configured to close a connection.
 const shortestIdleTimeout = time.Second
 
 // guardWire adds the hooks that a client needs if it sends on a program's connections: one turns a panic over a huge
@@ -42,7 +42,7 @@ func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error
 		return next(ctx, r)
 	}
 	ctx = context.WithValue(ctx, c, true)
-	if r.piped && r.cmds[0].Name() == "multi" { // here next accepts only a transaction, and no PING
+	if r.piped && r.cmds[0].Name() == "multi" { // skip the PING: for a transaction, next expects MULTI ... EXEC
 		return next(ctx, r)
 	}
 
@@ -63,7 +63,8 @@ func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error
 		}
 	}()
 
-	// A closed connection fails at once, and go-redis discards it.
+	// Send PINGs until one gets a connection that is still open. A PING on a closed connection fails at once, and
+	// go-redis then discards that connection.
 	for closed := 0; idle && closed <= c.poolSize; closed++ {
 		err := next(ctx, request{[]redis.Cmder{redis.NewStatusCmd(ctx, "ping")}, r.piped})
 		_, inSetup := errors.AsType[*StageError](err)

@@ -15,7 +15,8 @@ const (
 	// hooksField has the program's hooks. In a view they would run before the node's hooks, so a hook that retries
 	// could send a lock command twice.
 	hooksField = "hooksMixin"
-	// See noPipelinePool. Once this field is cleared, pipelines use the main pool.
+	// pipelinePoolField has go-redis's separate pool for pipelines, which would cost a second login and could double a
+	// timeout. Once this field is cleared, pipelines use the main pool.
 	pipelinePoolField = "pipelinePool"
 )
 
@@ -25,16 +26,16 @@ var errUnknownClient = errors.New("the clients of go-redis " + redis.Version() +
 // clientType is the client of the go-redis that the program was built with. Tests replace it.
 var clientType = reflect.TypeFor[redis.Client]()
 
-// canMakeViews reports whether both fields exist, and so can be cleared. A missing field is not safe to ignore, since
-// go-redis may only have renamed it.
+// canMakeViews reports whether redis.Client has the private fields hooksField and pipelinePoolField, which a view must
+// clear. A missing field is not safe to ignore, since go-redis may only have renamed it.
 func canMakeViews() bool {
 	_, hasHooks := clientType.FieldByName(hooksField)
 	_, hasPipelinePool := clientType.FieldByName(pipelinePoolField)
 	return hasHooks && hasPipelinePool
 }
 
-// view returns a client that shares c's pool. It has the node's timeout, no hooks and no retries; see connect for the
-// reasons. It does not change c.
+// view returns a client that shares c's pool, and does not change c. The new client has the node's timeout, so that a
+// hanging server cannot block it. It has no hooks and no retries, since either could send a lock command twice.
 func (d *Driver) view(c *redis.Client) *redis.Client {
 	cleared := c.WithTimeout(d.node.timeout)
 	clearField(cleared, hooksField)

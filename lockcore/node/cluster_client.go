@@ -32,7 +32,7 @@ func (d *Driver) connectCluster(
 		ReadBufferSize:   o.BufferSize,
 		WriteBufferSize:  o.BufferSize,
 
-		// MaxRedirects keeps its default, since a moved slot is no failure.
+		// Retries are off, but MaxRedirects keeps its default, so that go-redis still follows MOVED and ASK replies.
 		ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true,
 		MaintNotificationsConfig: noMaintenance(),
 		OnConnect:                connected,
@@ -52,7 +52,7 @@ func (d *Driver) connectCluster(
 	return client
 }
 
-// mirror gives go-redis the slot map.
+// mirror returns the node's slot map in the form of go-redis, which calls it instead of sending CLUSTER SLOTS itself.
 func (c *cluster) mirror(ctx context.Context) ([]redis.ClusterSlot, error) {
 	m, _, err := c.present(ctx)
 	if err != nil {

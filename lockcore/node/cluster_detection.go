@@ -20,11 +20,12 @@ type endpoint struct {
 	retryAt  time.Time // when to try again a cluster whose primaries were unreachable
 }
 
-// AsCluster returns the whole cluster if n is a single server in cluster mode, as the endpoints of managed services
-// are. Otherwise it returns n, also with an error.
+// AsCluster returns a node for the whole cluster if n is a single server in cluster mode, as the endpoints of managed
+// services are. In all other cases it returns n, even when it returns an error.
 // It returns n too if no primary is reachable at the address that the cluster announces, as through a forwarded port.
 //
-// The server is queried until it has replied once. Closing n closes the cluster, and n itself stays a single server.
+// Once the server has replied, the result is remembered for later calls. Closing n closes the cluster, and n itself
+// stays a single server.
 func (n *Node) AsCluster(ctx context.Context) (*Node, error) {
 	if n.topology != Single || n.borrowed || n.target.network != "tcp" {
 		return n, nil

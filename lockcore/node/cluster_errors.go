@@ -28,7 +28,7 @@ func ServerOf(err error) string {
 	return ""
 }
 
-// serverError adds the server's address to an error. redis.Nil is a reply, and stays as it is.
+// serverError adds the server's address to an error. It returns redis.Nil unchanged, since that is no failure.
 func serverError(server *Node, err error) error {
 	isFailure := err != nil && err != redis.Nil
 	if !isFailure || server == nil || ServerOf(err) != "" {
@@ -51,7 +51,8 @@ var ErrSentAround error = &routingError{"too many cluster redirects; the key's s
 
 var (
 	errNoOwner = &routingError{"no cluster node currently serves this key's slot", NotServing}
-	// The other cluster nodes may not have learned the hostname yet.
+	// errNoAddress counts as NotServing, a passing state, since the cluster's other servers may just not have learned
+	// the server's hostname yet.
 	errNoAddress = &routingError{"the cluster does not report a server's address; " +
 		"set cluster-announce-hostname on it, or cluster-preferred-endpoint-type to ip", NotServing}
 	errOutsideCluster = &routingError{"a cluster node named an address outside the cluster", Unreachable}

@@ -74,7 +74,8 @@ func confirmedSeeds(ctx context.Context, nodes []*Node) (seeds []*Node) {
 		if first.node == nil {
 			first = r
 		}
-		// Clusters in different networks can announce the same addresses, but never the same IDs.
+		// Give up unless this reply has a node ID in common with the first reply. Comparing addresses would not do,
+		// since two clusters in different networks can announce the same addresses.
 		if !slices.ContainsFunc(r.ids, func(id string) bool { return slices.Contains(first.ids, id) }) {
 			return nil
 		}

@@ -43,8 +43,8 @@ func isLoopback(host string) bool {
 	return ip != nil && ip.IsLoopback() || strings.EqualFold(host, "localhost")
 }
 
-// locate returns the address of a server that the informant has reported as host and port, or "" if it is unknown. The
-// password is sent to this address, so nothing is guessed:
+// locate completes the host and port that the informant has reported for a server, and returns the address, or "" if it
+// is unknown. dlock sends the password to this address, so it applies only these rules and never guesses:
 //
 //   - No host means the informant's own (cluster-preferred-endpoint-type
 //     unknown-endpoint, or a server that does not know its address yet).
@@ -81,7 +81,7 @@ type shard struct {
 
 // slotMap is a cluster's reply to CLUSTER SLOTS. It is immutable.
 type slotMap struct {
-	shards []shard // by slot
+	shards []shard // sorted by their slots
 }
 
 var errBadSlots = errors.New("invalid reply to CLUSTER SLOTS")
@@ -203,7 +203,7 @@ func (m *slotMap) text() string {
 	var b strings.Builder
 	for i, s := range m.shards {
 		if i > 0 && m.shards[i-1].servers[0] == s.servers[0] && m.shards[i-1].To+1 == s.From {
-			continue // servers may split the same range differently
+			continue // merge adjacent ranges of one primary, so that 0-5 and 6-9 give the same text as 0-9
 		}
 		fmt.Fprintf(&b, "%d %q ", s.From, s.servers[0])
 		if i+1 == len(m.shards) || m.shards[i+1].From != s.To+1 {
@@ -220,7 +220,7 @@ func Slot(key string) int {
 			key = tag
 		}
 	}
-	// CRC-16/XMODEM, bit by bit: keys are short and few.
+	// Compute CRC-16/XMODEM bit by bit. A lookup table would be faster, but dlock hashes only a few short keys.
 	var crc uint16
 	for i := range len(key) {
 		crc ^= uint16(key[i]) << 8

@@ -32,8 +32,8 @@ type DedicatedConn struct {
 	invalidated chan struct{}
 
 	dialer         *tlsDialer  // nil without TLS, and for a borrowed node
-	endReservation func()      // see [Node.reserveDial]
-	first          *redis.Cmd  // see FirstReply
+	endReservation func()      // stops other dials from waiting for this connection; see [Node.reserveDial]
+	first          *redis.Cmd  // the command of DedicatedOptions.First if it was sent with the login, or nil
 	isOnReplica    atomic.Bool // INFO has shown that the server is a replica
 
 	// calling is a lock with a capacity of 1: a request sends to it, and receives from it once all replies have
@@ -64,14 +64,15 @@ type DedicatedOptions struct {
 	Timeout time.Duration
 	// IsUrgent is called every 100 ms while no dial has connected. Each time it returns true, another dial is started.
 	IsUrgent func() bool
-	// First returns the first command that the caller wants to send, and may be nil. If the node makes its own TLS
-	// connections, the command is sent together with the PING that ends the login; see [DedicatedConn.FirstReply]. That
-	// saves a round trip, and so makes up for the extra PING of a setup after a failure.
+	// First returns the first command that the caller wants to send, and may be nil. On a TLS node that is not
+	// borrowed, the command is sent together with the PING that ends the login, and [DedicatedConn.FirstReply] has the
+	// result. That saves a round trip. Otherwise the caller must send the command itself.
 	First func() *redis.Cmd
 }
 
 // OpenDedicatedConn connects and logs in. The connection is closed when ctx ends, and when the node is closed.
-// The caller must call [DedicatedConn.Settle] soon, since other dials may wait for that.
+// After a TLS connection has failed, the node's other dials wait until the caller calls [DedicatedConn.Settle], so call
+// that soon.
 func (d *Driver) OpenDedicatedConn(ctx context.Context, o DedicatedOptions) (*DedicatedConn, error) {
 	n := d.node
 	if n.life.Err() != nil {
@@ -129,7 +130,7 @@ func (c lentConn) Read(b []byte) (int, error) {
 		if !errors.Is(err, os.ErrDeadlineExceeded) || !c.dialer.keepsWaiting(asked) {
 			return n, err
 		}
-		_ = c.SetReadDeadline(time.Now().Add(dialEvery)) // a closed connection fails the read too
+		_ = c.SetReadDeadline(time.Now().Add(dialEvery)) // if this fails, so does the next Read
 	}
 }
 
@@ -184,7 +185,8 @@ func pingWith(ctx context.Context, client *redis.Client, first *redis.Cmd) error
 	return err
 }
 
-// FirstReply returns the command of [DedicatedOptions.First] with its reply, or nil if the caller has yet to send it.
+// FirstReply returns the command of [DedicatedOptions.First], which has its reply. It returns nil if that command was
+// not sent with the login or got the error LOADING. The caller must then send the command itself.
 func (t *DedicatedConn) FirstReply() *redis.Cmd {
 	if t.first == nil || redis.IsLoadingError(t.first.Err()) {
 		return nil
@@ -239,7 +241,7 @@ func (t *DedicatedConn) read() {
 		select {
 		case replies <- reply:
 		default:
-			return // no request is waiting for it
+			return // a reply that no request is waiting for: treat the connection as broken
 		}
 	}
 }
@@ -273,7 +275,8 @@ func (t *DedicatedConn) call(commands ...[]string) ([]dedicatedReply, error) {
 	return replies, nil
 }
 
-// closeIfLost closes the connection once its overdue reply is no longer worth waiting for.
+// closeIfLost is called when a request that was sent at the time asked has timed out. It closes the connection. If a
+// TLS server is busy, it waits some more first, and keeps the connection if the request returns in that time.
 func (t *DedicatedConn) closeIfLost(asked time.Time, returned <-chan struct{}) {
 	for t.dialer.keepsWaiting(asked) {
 		select {
@@ -344,8 +347,9 @@ func (t *DedicatedConn) Eval(source string, keys []string, args ...any) (string,
 	return replies[0].text, replies[0].err
 }
 
-// Track returns the first 4096 bytes under each key, and "" where there is no string. The server then reports the
-// next change of each, see [DedicatedConn.Invalidated]. Track returns nil if the server does not allow that.
+// Track returns the first 4096 bytes of each key's value, or "" for a key that is missing or not a string. It uses
+// CLIENT TRACKING, so the next change of each key is signaled on [DedicatedConn.Invalidated]. Track returns nil if the
+// server rejects tracking or the reads.
 func (t *DedicatedConn) Track(keys []string) []string {
 	t.calling <- struct{}{}
 	defer func() { <-t.calling }()
@@ -363,7 +367,7 @@ func (t *DedicatedConn) Track(keys []string) []string {
 	for _, key := range keys {
 		reads = append(reads, []string{"GETRANGE", key, "0", "4095"})
 	}
-	replies, _ := t.call(reads...) // Broken reports the failure
+	replies, _ := t.call(reads...) // on an error, the caller learns from Broken that the connection has ended
 	if slices.ContainsFunc(replies, func(r dedicatedReply) bool { return isRejection(r.err) }) {
 		t.tracks = false
 		return nil

@@ -57,7 +57,7 @@ func (k *keepAlive) repeat(ctx context.Context, conn *redis.Conn, key string) {
 	if k.isWatching {
 		k.isPending.Store(true)
 		defer k.isPending.Store(false)
-		_ = conn.Do(ctx, "watch", key) // the next request fails if the connection is lost
+		_ = conn.Do(ctx, "watch", key) // ignore an error: if the connection is lost, the caller's next request fails too
 	}
 }
 
@@ -98,7 +98,8 @@ func (patientDialing) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.
 	return next
 }
 
-// patientConn has no deadline for the reply to a repeated WATCH. go-redis cannot remove the deadline for one command.
+// patientConn drops the read deadline that go-redis sets while a repeated WATCH awaits its reply, since a timeout would
+// close the connection. go-redis has no option to turn off the timeout for a single command.
 type patientConn struct {
 	net.Conn
 	alive *keepAlive

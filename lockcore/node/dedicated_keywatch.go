@@ -60,7 +60,7 @@ func (d *Driver) WatchKeys(ctx context.Context, keys []string) (*redis.Conn, err
 	// Rewatch also sends an empty MULTI and EXEC, which shows now whether the server and the ACL allow transactions.
 	if _, err := Rewatch(ctx, conn, keys); err != nil {
 		end()
-		closeOwn() // before returning, so that a retry does not exceed the limit
+		closeOwn() // now, so that this connection does not count against MaxWatches when the caller retries
 		return nil, err
 	}
 	if len(keys) > 0 {
@@ -73,8 +73,8 @@ func (d *Driver) WatchKeys(ctx context.Context, keys []string) (*redis.Conn, err
 // Before Redis 7.2, each WATCH scans all the keys that its connection already watches.
 const watchesPerTrip = 1000
 
-// Rewatch reports whether a key that the connection watches has been written, and then watches keys. It
-// sends an empty transaction, which writes nothing and ends all watches.
+// Rewatch reports whether any key that conn has watched so far was written since its WATCH. It finds out with an empty
+// MULTI and EXEC, which writes nothing and ends all of conn's watches. It then sends WATCH for each of keys.
 func Rewatch(ctx context.Context, conn *redis.Conn, keys []string) (written bool, err error) {
 	pipe := conn.Pipeline()
 	pipe.Do(ctx, "multi")

@@ -20,8 +20,8 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 	}
 	defer context.AfterFunc(n.life, func() { _ = raw.Close() })()
 	defer context.AfterFunc(ctx, func() {
-		// A deadline does not close the connection. The tunnel has its own time limit, since it knows whether it is
-		// prompting the user.
+		// Close the connection only if ctx was canceled, and not if it timed out. The user may be typing a password for
+		// the tunnel, and only the tunnel knows that, so it enforces its own time limit.
 		if errors.Is(ctx.Err(), context.Canceled) {
 			_ = raw.Close()
 		}
@@ -54,8 +54,8 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 	return nil, &StageError{stage, err}
 }
 
-// firstReply is a connection whose deadline starts with the first byte that arrives. The remainder of the reply must
-// come within rest.
+// firstReply wraps a new connection through a tunnel. It sets no deadline until the first byte arrives, since the
+// tunnel may be slow to start. From then on, the reply must be complete within the duration rest.
 type firstReply struct {
 	net.Conn
 	rest time.Duration

@@ -20,6 +20,8 @@
 //     failure, one PING. A finished setup that no dial waits for is kept as a spare for the next dial.
 //   - A probe is an extra connection that sends a TLS ClientHello which every server rejects. The rejection costs the
 //     server almost nothing, and its delay shows whether the server has a queue of handshakes.
+//   - A stand-in is the watch's connection while it carries the pool's requests, to save a busy server a handshake.
+//   - A sample is a short period for which a [Sampler] runs MONITOR.
 //   - The program is the application that uses dlock. A borrowed node runs on the program's own go-redis client.
 //   - To retire a connection is to let it finish its current request, and then never use it again.
 //

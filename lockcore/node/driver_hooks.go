@@ -43,7 +43,8 @@ func (r request) fail(err error) error {
 	return err
 }
 
-// within reports whether other contains this request's commands. A hook may have added commands to it.
+// within reports whether other is this request, possibly with further commands that a hook has added. It looks only for
+// this request's first command.
 func (r request) within(other request) bool { return slices.Contains(other.cmds, r.cmds[0]) }
 
 // dereferenceArgs replaces the pointers among the commands' arguments with their values. The lock core passes pointers,

@@ -23,11 +23,11 @@ var errHugeReply = errors.New("invalid reply: it announces an impossible length;
 // excessive one before go-redis allocates memory for it.
 type replyLimits struct {
 	kind    byte  // first byte of the current line, 0 between lines
-	length  int64 // announced so far by that line, negative for a nil reply
+	length  int64 // the number in the line's digits that were read so far; negative for a nil reply
 	payload int64 // bytes that are left of a string, with its CRLF
 }
 
-// check follows the next bytes that were read, and returns errHugeReply if they announce a length above the limits.
+// check parses b, the next bytes of the stream, and returns errHugeReply if they announce a length above the limits.
 func (l *replyLimits) check(b []byte) error {
 	for len(b) > 0 {
 		if l.payload > 0 {
@@ -93,7 +93,7 @@ type limitedConn struct {
 func (c *limitedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if err := c.limits.check(b[:n]); err != nil {
-		_ = c.Close() // otherwise a subscription would keep reading
+		_ = c.Close() // a subscription would otherwise read on, in the middle of the rejected reply
 		return 0, err
 	}
 	return n, err

@@ -43,7 +43,8 @@ func hasErrno(err error, numbers []syscall.Errno) bool {
 	return slices.ContainsFunc(numbers, func(n syscall.Errno) bool { return errors.Is(err, n) })
 }
 
-// explain words the failure of a connection. It returns "" for an error that has none of the numbers in e.
+// explain returns a short text for a user, such as "connection refused", or "" if err is neither an EOF nor one of the
+// error numbers in e.
 func (e errnos) explain(err error) string {
 	switch {
 	case hasErrno(err, e.refused):

@@ -13,7 +13,8 @@ import (
 
 type dialFunc = func(ctx context.Context, network, addr string) (net.Conn, error)
 
-// announcedError is a failure to connect to an address from a sentinel or a cluster, before any such address has worked.
+// announcedError is a failed dial to an address that a sentinel or a cluster has announced, while no announced address
+// has been reached yet. The user may have forwarded only the port in the URL.
 type announcedError struct{ error }
 
 func (e announcedError) Unwrap() error { return e.error }

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// These bound the bytes that are parsed of a reply to INFO, and of one value in it. Each is ten times the usual size.
+// maxInfoBytes is how much of a reply to INFO is parsed, and maxInfoValue is the longest value of a field that is
+// accepted. Each is ten times the usual size.
 const (
 	maxInfoBytes = 1 << 18
 	maxInfoValue = 512
@@ -15,7 +16,7 @@ const (
 // malformed or too long is left out, as is the end of a reply that is too long.
 func InfoFields(reply string) iter.Seq2[string, string] {
 	if len(reply) > maxInfoBytes {
-		// Cutting within a line would change a number.
+		// Cut at the end of a line. A cut within a line could turn a value such as 1234 into 12.
 		reply = reply[:strings.LastIndexByte(reply[:maxInfoBytes], '\n')+1]
 	}
 	return func(yield func(name, value string) bool) {

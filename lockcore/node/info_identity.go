@@ -44,7 +44,7 @@ func (n *Node) Identify(ctx context.Context) (id Identity, err error) {
 
 	fields := make(map[string]string)
 	for _, section := range []interface{ Text() (string, error) }{server, replication} {
-		text, _ := section.Text() // err has the failure
+		text, _ := section.Text() // the pipeline has already returned any error, in err
 		maps.Insert(fields, InfoFields(text))
 	}
 

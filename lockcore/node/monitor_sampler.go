@@ -86,7 +86,7 @@ func (n *Node) openSampler(ctx context.Context) (*Sampler, error) {
 		s.conn = m
 		s.input.conn = m.conn
 		m.Reset(&s.input)
-		if s.isSingle { // an earlier connection has tested RESET, and lost its login by it
+		if s.isSingle { // do not test RESET again: it has logged an earlier connection out for good
 			return s.testPrecautions()
 		}
 		return s.testCommands(ctx)
@@ -182,8 +182,8 @@ func (n *Node) hasCertificate() bool {
 // end of a WAIT only hz times a second, and hz can be as low as 1.
 func (s *Sampler) patience() time.Duration { return s.node.timeout + time.Second }
 
-// IsSingle reports whether the connection ends with its first sample. That is so if the server rejects RESET, or
-// if RESET ends a login by certificate.
+// IsSingle reports whether this connection can take only one sample. That is so if the server rejects RESET, which ends
+// each sample. It is also so if the client is logged in by its TLS certificate, since RESET undoes that login.
 func (s *Sampler) IsSingle() bool { return s.isSingle }
 
 // ResetErr is the error with which the server rejects RESET, or nil. Without RESET, the server cannot stop MONITOR on

@@ -12,7 +12,8 @@ import (
 type timedReader struct {
 	conn    net.Conn
 	timeout time.Duration
-	// deadline is when the timeout expires. It is zero once the second try has been used.
+	// deadline is when the timeout expires. Read sets it to zero when it grants the one extra timeout, so that it
+	// grants no second one.
 	deadline time.Time
 }
 

@@ -20,7 +20,8 @@ import (
 const (
 	// leasesAhead is how many leases are queued on the server, so that a late renewal leaves no gap.
 	leasesAhead = 3
-	// timerTick is how late an idle server ends a WAIT, with the default hz.
+	// timerTick is how long after its timeout an idle server may reply to a WAIT. With the default setting hz 10, the
+	// server looks for expired timeouts ten times a second.
 	timerTick = 100 * time.Millisecond
 	// listenPatience is added to the node's timeout to get the longest wait for a reply. The server may send nothing
 	// during a whole lease, so a lease must be shorter than listenPatience.
@@ -63,8 +64,8 @@ type Listener struct {
 	interest           Interest
 	subscribes         bool
 	patience, rtt      time.Duration
-	lease              time.Duration // the length of the last lease
-	renewed, paidUntil time.Time     // paidUntil is the earliest time at which all sent leases can have ended
+	lease              time.Duration // the length of the period of listening that was sent last
+	renewed, paidUntil time.Time     // when the last period was sent, and the earliest time at which it can end
 }
 
 var errNoTimer = &StageError{"WAIT", errorReply("ERR it is rejected, or returns before its timeout")}
@@ -79,7 +80,8 @@ func (n *Node) Listen(ctx context.Context, i Interest) (*Listener, error) {
 	return l, nil
 }
 
-// start tests which commands of a lease the server accepts, and then sends the first leases.
+// start tests which commands for tracking and subscribing the server accepts. It then sends the pipelines for the first
+// periods of listening, which this file calls leases.
 func (l *Listener) start(m *monitor) (broken error) {
 	l.m = m
 	accepts := func(commands ...[]string) bool {
@@ -115,7 +117,8 @@ func (l *Listener) start(m *monitor) (broken error) {
 	return l.sendFirstLeases()
 }
 
-// sendFirstLeases queues the first leases, and turns tracking on if there are prefixes.
+// sendFirstLeases sends the pipelines for the first leasesAhead periods of listening. If the listener has key prefixes
+// to track, it sends CLIENT TRACKING ON before them.
 func (l *Listener) sendFirstLeases() error {
 	var leases [][]string
 	for range leasesAhead {
@@ -129,7 +132,8 @@ func (l *Listener) sendFirstLeases() error {
 	for _, prefix := range l.interest.Prefixes {
 		track = append(track, "PREFIX", prefix)
 	}
-	// The commands go in one write, so that tracking is never on without a lease that ends it.
+	// Send all commands in one write. If this process stalled after CLIENT TRACKING ON alone, the server would lack the
+	// HELLO 2 that pauses tracking, and would buffer invalidations without end.
 	err := l.m.call(l.patience, append([][]string{track}, leases...)...)
 	l.Tracks = err == nil
 	if isRejection(err) {
@@ -138,7 +142,7 @@ func (l *Listener) sendFirstLeases() error {
 	return err
 }
 
-// nextLease returns the commands of one lease.
+// nextLease returns the pipeline for one period of listening: it subscribes, blocks in WAIT, and unsubscribes.
 func (l *Listener) nextLease() [][]string {
 	limit, wanted := l.interest.Terms()
 	l.lease = limit / leasesAhead
@@ -164,7 +168,7 @@ func (l *Listener) nextLease() [][]string {
 // call it in a loop. After an error the listener cannot be used again, and the caller should cancel the context that it
 // gave to [Node.Listen].
 func (l *Listener) Next() (Notice, error) {
-	_ = l.m.conn.SetDeadline(time.Now().Add(l.patience)) // a closed connection fails the read too
+	_ = l.m.conn.SetDeadline(time.Now().Add(l.patience)) // if this fails, so does the read below
 	kind, words, err := l.m.readReply()
 	if kind != ':' || err != nil {
 		return noticeOf(kind, words), err

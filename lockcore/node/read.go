@@ -70,7 +70,7 @@ func (n *Node) CheckNoTouch(ctx context.Context) NoTouch {
 		_ = n.Ping(ctx) // the PING opens a connection, whose HELLO shows the version
 	}
 	if n.noTouch.get() == noTouchUntried {
-		_, _ = n.sendWithNoTouch(ctx, nil) // a failure leaves it untried
+		_, _ = n.sendWithNoTouch(ctx, nil) // sends only ON and OFF; after a failure, the state stays noTouchUntried
 	}
 	state := n.noTouch.get()
 	if state == noTouchUntried {
@@ -133,8 +133,9 @@ func (n *Node) sendWithNoTouch(ctx context.Context, reads []redis.Cmder) (Peeked
 	case inSetup:
 		return peeked, err
 	case on.Err() == nil && isOffRejected:
-		// A long script or a change of the ACL made the server reject OFF. A connection is still in the mode, so all
-		// current connections are retired.
+		// The server has accepted CLIENT NO-TOUCH ON but rejected OFF, because it was busy with a script or its ACL had
+		// changed. A write on that connection could crash the server. go-redis does not say which connection it was, so
+		// all are retired.
 		n.endpoint.demotion.generation.Add(1)
 	case ClosedByPeer(err) && support.get() != NoTouchAccepted: // a proxy may hang up on an unknown command
 		support.advance(NoTouchRemoved)
@@ -156,7 +157,7 @@ func (n *Node) sendWithNoTouch(ctx context.Context, reads []redis.Cmder) (Peeked
 	return peeked, nil
 }
 
-// noTouchAfter returns the state that the reply to CLIENT NO-TOUCH shows.
+// noTouchAfter turns the result of CLIENT NO-TOUCH ON, nil or an error, into a [NoTouch] state.
 func noTouchAfter(reply error) NoTouch {
 	switch Classify(reply) {
 	case OK:

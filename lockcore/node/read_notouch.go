@@ -47,7 +47,7 @@ func noTouchOf(hello map[string]any) NoTouch {
 func survivesNoTouch(hello map[string]any) bool {
 	for field := range hello {
 		if strings.HasSuffix(field, "_version") {
-			return false // another product, which names its own version beside that of Redis
+			return false // a field such as dragonfly_version marks another product, which may not be safe
 		}
 	}
 	version := parseRelease(fmt.Sprint(hello["version"]))
@@ -55,7 +55,8 @@ func survivesNoTouch(hello map[string]any) bool {
 
 	switch hello["server"] {
 	case "redis":
-		// Redis 7.2 is safe, but any Valkey with extended-redis-compatibility reports that version too.
+		// Redis 7.4 does not have the crash yet, and 8.4 has the fix. Redis 7.2 is safe too, but cannot be trusted: any
+		// Valkey with extended-redis-compatibility also reports that version.
 		predatesBug := atLeast(7, 4, 0) && !atLeast(7, 5, 0)
 		return predatesBug || atLeast(8, 4, 0)
 	case "valkey":
@@ -68,7 +69,7 @@ func survivesNoTouch(hello map[string]any) bool {
 func parseRelease(version string) []int {
 	const unreleased = 200 // a release candidate is 7.9.240, for example, and a development build 255.255.255
 	var major, minor, patch int
-	_, _ = fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch) // the comparison below finds an error
+	_, _ = fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch) // after an error, version differs from the text below
 	if version != fmt.Sprintf("%d.%d.%d", major, minor, patch) || patch >= unreleased {
 		return nil
 	}

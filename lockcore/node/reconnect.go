@@ -13,7 +13,7 @@ import (
 // When a node dials again:
 //
 //   - The pool dials when a request finds no free connection. The watch dials 100 ms after its connection has failed.
-//     The subscription to a single server dials only when it is needed.
+//     The subscription to a single server tries once after a failure, and then dials only when it is needed.
 //   - If a dial of the watch gets no reply, another is added every 100 ms (reconnect_overlap.go).
 //   - When a primary has become a replica, its connections are retired, so the next request dials
 //     (reconnect_demotion.go).
@@ -28,7 +28,7 @@ import (
 // another, a restarted server does nothing but handshakes. So one [tlsDialer] makes all TLS connections of a node to
 // one address: for the pool, for subscriptions, and for dedicated connections.
 
-// handshakes has a [tlsDialer] for each address. A node shares it with the nodes that [Node.Duplicate] makes of it.
+// handshakes has a [tlsDialer] for each address. A node and its copies from [Node.Duplicate] use the same dialers.
 type handshakes struct {
 	node *Node // closing this node ends all the dialers
 

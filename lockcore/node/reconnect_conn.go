@@ -14,11 +14,13 @@ const (
 	// maxSpares allows one spare connection each for a Locker's pool, watch and subscription. More spares would only
 	// use up connections of a server that is close to maxclients.
 	maxSpares = 3
-	// A connection that has had longestLogin replies has, as a rule, logged in and served a request.
+	// longestLogin is the number of replies after which a new connection is assumed to have logged in and served its
+	// first request.
 	longestLogin = 5
 )
 
-// keepSpare keeps a connection for the next dial, until it expires.
+// keepSpare stores the connection of s for the next dial. The connection is closed if no dial takes it before
+// s.expires, or at once if maxSpares are stored already.
 func (d *tlsDialer) keepSpare(s *setup) {
 	ctx, cancel := context.WithDeadline(d.life, s.expires)
 	stop := context.AfterFunc(ctx, func() { _ = s.conn.Close() })
@@ -52,7 +54,7 @@ func (d *tlsDialer) prepareSpare(pause time.Duration) {
 	}
 	ctx, cancel := context.WithTimeout(d.life, d.limit)
 	defer cancel()
-	own, _ := d.begin(ctx, c) // an error needs no report, since the next request dials and gets its own
+	own, _ := d.begin(ctx, c) // ignore a failure: the next request dials again and sees any error itself
 	own.leave()
 }
 
@@ -64,7 +66,7 @@ func (d *tlsDialer) takeSpare() *setup {
 		case s := <-d.spares:
 			switch {
 			case !s.keep():
-			case s.generation != d.generation(): // it may lead to the former primary
+			case s.generation != d.generation(): // retired: the spare may be connected to a former primary
 			case isOpenAndQuiet(s.conn):
 				return s
 			default:
@@ -80,7 +82,7 @@ func (d *tlsDialer) takeSpare() *setup {
 // isOpenAndQuiet reports whether the server has neither closed conn nor sent data on it. It reads through TLS, since a
 // look at the raw socket would mistake the session tickets of TLS 1.3 for data.
 func isOpenAndQuiet(conn net.Conn) bool {
-	const patience = 2 * time.Millisecond // with a deadline that has passed, nothing would be read
+	const patience = 2 * time.Millisecond // not 0, since Read does not look at the socket after its deadline
 	if conn.SetReadDeadline(time.Now().Add(patience)) != nil {
 		return false
 	}
@@ -138,7 +140,7 @@ func (c *dialedConn) Read(b []byte) (int, error) {
 		if isReply && c.replies.Add(1) == longestLogin {
 			c.dialer.recordService()
 		}
-	case errors.Is(err, os.ErrDeadlineExceeded): // the caller may read again, so only Close reports the timeout
+	case errors.Is(err, os.ErrDeadlineExceeded): // Close tells the dialer, unless a later Read gets the reply
 		c.state.CompareAndSwap(connAwaitsReply, connOverdue)
 	case err != nil && c.state.Load() != connClosed:
 		c.dialer.recordFailure(err)

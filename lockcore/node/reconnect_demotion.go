@@ -24,7 +24,8 @@ import (
 // of the time since the demotion, within these bounds.
 const shortestRedialPause, longestRedialPause = time.Second, time.Minute
 
-// demotion is the hook and the state with which a node leaves a server that has become a replica.
+// demotion retires a node's connections when their server has become a replica. It is a go-redis hook, and also has the
+// state of [Node.FollowPrimary].
 type demotion struct {
 	generation atomic.Int64 // adding 1 retires all connections that were dialed before
 
@@ -35,9 +36,10 @@ type demotion struct {
 	movedAt    time.Time
 }
 
-// FollowPrimary takes the role in a reply to ROLE, INFO or HELLO, and the time at which that command was sent.
-// If the node's address has led to a primary and the reply is a replica's, it tries a new connection, with backoff.
-// It reports whether the node has moved to a new primary, so that the reply is outdated.
+// FollowPrimary moves the node to a new primary at the same address. role is from the server's reply to ROLE, INFO or
+// HELLO, and sent is when that command was sent. If a server that was a primary now reports that it is a replica,
+// FollowPrimary opens a test connection, with backoff. If that reaches a primary, the old connections are retired. The
+// result is true if the node has moved since sent; the caller's reply then came from the old server.
 //
 // It does nothing if the server has been a replica from the start, or if the node is borrowed. It also does nothing for
 // the servers of sentinels and clusters, since those announce the new primary's address.
@@ -73,8 +75,8 @@ func (n *Node) FollowPrimary(ctx context.Context, role string, sent time.Time) (
 	return moved
 }
 
-// RetirePool has the node replace the connections of its pool, which may lead to a server that has lost the address.
-// It leaves the pool of [FromClient] alone.
+// RetirePool retires all connections of the node's pool. Call it when the node's address may now lead to another server
+// than the one that they are connected to. It has no effect on a node of [FromClient].
 func (d *Driver) RetirePool() { d.node.endpoint.demotion.generation.Add(1) }
 
 func redialPause(demotedFor time.Duration) time.Duration {
@@ -85,7 +87,7 @@ func redialPause(demotedFor time.Duration) time.Duration {
 func (n *Node) leadsToPrimary(ctx context.Context) bool {
 	fresh := n.duplicate(n.options)
 	defer fresh.Close()
-	fresh.nameless.Store(true) // saves a round trip
+	fresh.nameless.Store(true) // skip CLIENT SETNAME, which saves a round trip
 
 	// No ACL can deny HELLO, but servers before Redis 6 lack it.
 	hello, err := fresh.Client().Do(ctx, "hello", 2).Result()
@@ -155,7 +157,7 @@ func (c *retirableConn) SyscallConn() (syscall.RawConn, error) {
 }
 
 func (c *retirableConn) Write(b []byte) (int, error) {
-	if runtime.GOOS == "windows" && c.isRetired() { // go-redis makes no check there
+	if runtime.GOOS == "windows" && c.isRetired() { // go-redis does not call SyscallConn on Windows
 		return 0, errRetired
 	}
 	return c.Conn.Write(b)

@@ -34,24 +34,26 @@ type tlsDialer struct {
 // the connection at a time.
 type setup struct {
 	raw, conn  net.Conn // without and with TLS
-	generation int64    // see [demotion]
+	generation int64    // demotion.generation before the dial; the connection is retired once that changes
 	accepted   time.Time
 	// awaits is TLS during the handshake, and Hello while the reply to PING is pending. The dialer's mutex guards it.
 	awaits  Stage
 	expires time.Time
-	keep    func() bool // stops the expiry of a spare, and reports whether that was in time
+	keep    func() bool // cancels the timer that closes a spare; false if the timer has already fired
 }
 
-// change wakes the dials that wait for their turn.
+// change is a signal for the dials that are waiting to begin a setup. Its channel is closed when a setup ends, a dial
+// is refused or a probe shows that older connections are lost.
 type change struct {
 	happened chan struct{}
-	failure  error // if set, dials without a setup of their own return this error instead of trying in turn
+	failure  error // if not nil, each waiting dial that has begun no setup fails with this error
 }
 
-// connector has the two steps of a new connection.
+// connector has the functions for the two steps of a new connection: the TCP connect and the TLS handshake.
 type connector struct {
-	// node is the node that wants the connection. It may be a duplicate, which is closed while the shared dialer lives
-	// on. go-redis dials in the background, so connect checks node to stop dialing for a closed duplicate.
+	// node is the node that wants the connection. It may be from [Node.Duplicate], and so be closed before the dialer
+	// that it shares with the original. go-redis dials in the background, so [tlsDialer.connect] gives up once this
+	// node is closed.
 	node    *Node
 	dial    func(context.Context) (net.Conn, error)
 	encrypt func(context.Context, net.Conn) (net.Conn, error)
@@ -79,7 +81,8 @@ func (d *tlsDialer) connect(ctx context.Context, c connector) (net.Conn, error) 
 	var own *ownSetup
 	defer func() { own.leave() }()
 	for c.node.life.Err() == nil {
-		// Get changed before looking for a spare, so that a spare that arrives in between still wakes this dial.
+		// Call turn before takeSpare. If a spare arrives between the two calls, the signal that turn has returned then
+		// still wakes this dial.
 		wait, changed := d.turn(ctx, own != nil)
 		if c.node.defersToDedicated(ctx, d) {
 			wait = dialEvery
@@ -106,7 +109,7 @@ func (d *tlsDialer) connect(ctx context.Context, c connector) (net.Conn, error) 
 			if own == nil && changed.failure != nil {
 				return nil, changed.failure
 			}
-		case <-time.After(min(wait, dialEvery)): // check again, since a new lease or state can shorten the wait
+		case <-time.After(min(wait, dialEvery)): // recompute the wait, which shrinks if the node gets a lease
 		case <-c.node.life.Done():
 		case <-d.life.Done():
 			return nil, d.whyEnded()
@@ -142,10 +145,10 @@ func (o *ownSetup) leave() {
 	}
 }
 
-// begin opens a TCP connection, and starts a setup on it. It returns nil, nil if the caller is to wait after all,
+// begin opens a TCP connection, and starts a setup on it. It returns nil, nil if the caller must go back to waiting,
 // because another dial has meanwhile begun a setup or left a spare.
-// Only setups take turns, and TCP connects do not: a connect whose packets were dropped would hold up the others
-// although the server may be back.
+// Several dials may run their TCP connects at once, even while only one setup is allowed. Otherwise one connect whose
+// packets were dropped would block the other dials, although the server may be back.
 func (d *tlsDialer) begin(ctx context.Context, c connector) (*ownSetup, error) {
 	if d.life.Err() != nil {
 		return nil, d.whyEnded()

@@ -26,8 +26,9 @@ type sharedLogin struct {
 	pending *backgroundLogin // the latest, or nil
 }
 
-// IsInDoubt reports whether a TLS connection has failed or been late, and no new one has had a reply in time since.
-// It is false for a cluster and for [FromClient].
+// IsInDoubt reports whether the node has yet to recover from a TLS connection that failed or was slow. It has recovered
+// once the server replies to a new connection within a second and [Node.IsBusy] is false. IsInDoubt is always false for
+// a cluster and for a node of [FromClient].
 func (n *Node) IsInDoubt() bool { return n.mainDialer().currentState() != serverHealthy }
 
 // IsBusy reports whether the TLS server seems overloaded: within the last 10 s, it has taken more than a second to
@@ -47,7 +48,8 @@ func (d *Driver) AwaitLogin(ctx context.Context) error {
 	}
 }
 
-// joinLogin returns the pending login while that is worth waiting for, and otherwise begins one.
+// joinLogin returns the running background login. It begins a new one if none is running, or if the running one has
+// taken longer than the timeouts of a dial and a command together. A busy TLS server gets longer.
 func (d *Driver) joinLogin() *backgroundLogin {
 	d.login.mu.Lock()
 	defer d.login.mu.Unlock()

@@ -23,7 +23,7 @@ const (
 // overlappingDials runs several dials at once to get one connection. Only the goroutine that calls run uses its fields.
 type overlappingDials struct {
 	dial  func(context.Context) (net.Conn, error)
-	limit time.Duration // of each dial
+	limit time.Duration // the timeout of each dial
 	// mayWaitFirst says that a dial may have to wait before it sends a packet: for the sentinels to name the address,
 	// or for its turn in a [tlsDialer].
 	mayWaitFirst bool
@@ -64,7 +64,7 @@ func dialOverlapping(ctx context.Context, n *Node, o *redis.Options, isUrgent fu
 	}
 	d := overlappingDials{
 		dial: func(ctx context.Context) (net.Conn, error) { return o.Dialer(ctx, network, o.Addr) },
-		// The dialer of a failover client asks the sentinels first.
+		// Allow for three steps, as behind sentinels: dial a sentinel, ask it for the primary, and dial that primary.
 		limit:        2*n.options.DialTimeout + n.timeout,
 		mayWaitFirst: n.topology == Sentinel || o.TLSConfig != nil && !n.borrowed,
 		connected:    make(chan *dialAttempt),

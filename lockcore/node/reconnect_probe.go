@@ -17,12 +17,14 @@ import (
 const (
 	// probeLimit is the longest that a probe's reply may take to count as quick. It allows for a round trip of 300 ms.
 	probeLimit = 350 * time.Millisecond
-	// acceptTime is the least time that a server gets to accept a connection.
+	// acceptTime is the least time that confirmIdle's second probe waits between its TCP connect and its ClientHello,
+	// so that Redis has accepted the connection by then.
 	acceptTime = 150 * time.Millisecond
 )
 
-// hopelessHello is a ClientHello whose only cipher suite is a reserved one, so that a server rejects it before any key
-// exchange. It names the server as a handshake would, since a proxy that routes by SNI passes nothing else on.
+// hopelessHello returns a ClientHello whose only cipher suite is a reserved one, so that a server rejects it before any
+// key exchange. It includes the server's name (SNI), since a proxy that routes by that name would not forward a
+// ClientHello without it.
 func hopelessHello(serverName string) []byte {
 	sized := func(parts ...[]byte) []byte {
 		content := slices.Concat(parts...)
@@ -80,9 +82,10 @@ func (d *tlsDialer) probe(c connector) {
 	d.wakeDials()
 }
 
-// awaitEndOfQueue sleeps after a probe whose reply took more than a second, for the same time again. Older connections
-// may still get their replies in that time, since Redis serves them only once it has accepted all queued connections.
-// Probes that were sent later get their replies at about the same moment, and sleep until the same d.queueEnd.
+// awaitEndOfQueue waits for the server to work off its queue. took is how long a probe's reply has taken. If that is
+// more than a second, say 3 s, it sleeps for another 3 s. Older connections may still get their replies in that time,
+// since Redis serves them only once it has accepted all queued connections. Overlapping probes get their replies at
+// about the same moment, so they share one wake-up time, d.queueEnd.
 func (d *tlsDialer) awaitEndOfQueue(took time.Duration) {
 	d.mu.Lock()
 	if took > max(urgentHold, time.Until(d.queueEnd)) {

@@ -11,18 +11,18 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A holder needs two connections, the watch and one in the pool, but a TLS server with a queue of handshakes can hardly
-// afford one per client. So after a failure the watch (a dedicated connection) connects first, since it does the
-// check-in soonest. If the server was slow to reply, that connection becomes a stand-in: it carries the pool's
-// requests, and the pool puts off its own handshake for a random time. A node behind sentinels uses no stand-in, since
-// that connection would stay on the old primary after a failover.
+// A holder needs two connections: the watch and one in the pool. A TLS server with a queue of handshakes is already
+// overloaded by one handshake per client. So after a failure the watch connects first, since it runs the check-in
+// sooner than the pool would. If the server was slow to reply, the watch's connection becomes a stand-in: the pool's
+// requests are sent over it, and the pool puts off its own handshake for a random time. A node behind sentinels uses no
+// stand-in, since that connection would stay on the old primary after a failover.
 
 const shortestStandIn, longestStandIn = 10 * time.Second, time.Minute
 
 // standIn is a dedicated connection that carries the pool's requests.
 type standIn struct {
 	conn       *DedicatedConn
-	generation int64 // see [demotion]
+	generation int64 // demotion.generation when the stand-in began; it is retired once that changes
 	// poolWaits ends when the pool may dial.
 	poolWaits   context.Context
 	endPoolWait context.CancelFunc
@@ -65,16 +65,17 @@ func (n *Node) defersToDedicated(ctx context.Context, d *tlsDialer) bool {
 	return s.isUsable() && s.poolWaits.Err() == nil
 }
 
-// Settle ends the wait of the node's other dials, which [Driver.OpenDedicatedConn] may have caused. But if the server
-// is busy and mayStandIn is set, the pool goes on waiting and t carries its requests, see [DedicatedConn.Carry]. Set
-// mayStandIn only after running on t what the functions of [Driver.OnConnect] run on a pooled connection: the check-in.
+// Settle lets the node's other dials go ahead; after a failure, they wait from [Driver.OpenDedicatedConn] until this
+// call. But if the server is busy and mayStandIn is true, the pool's dials go on waiting, and its requests can be sent
+// over t instead; see [DedicatedConn.Carry]. Pass true only if the check-in has been run on t, since the functions of
+// [Driver.OnConnect], which run it on pooled connections, do not run on t.
 func (t *DedicatedConn) Settle(mayStandIn bool) {
 	defer t.endReservation()
 	n := t.node
 	if !mayStandIn || n.topology != Single || !n.IsBusy() || t.isOnReplica.Load() {
 		return
 	}
-	if DriverOf(n).isShared() { // the other Lockers check in only on connections of the pool and of subscriptions
+	if DriverOf(n).isShared() { // other Lockers on this node cannot check in over t, so the pool must connect
 		return
 	}
 
@@ -116,14 +117,15 @@ func (t *DedicatedConn) StandsIn() bool {
 	return s.isUsable() && s.conn == t
 }
 
-// Carry returns a context whose requests go over t instead of the pool, for as long as t stands in. Their replies must
-// be numbers, strings or lists of strings. A request without such a context needs the pool, and so lets the pool dial
-// at once.
+// Carry returns a context whose requests are sent over t instead of the pool, for as long as [DedicatedConn.StandsIn]
+// is true. The replies to those requests must be numbers, strings or lists of strings. A request with any other context
+// still uses the pool, and ends the delay of the pool's dials.
 func (t *DedicatedConn) Carry(ctx context.Context) context.Context {
 	return context.WithValue(ctx, dedicatedKey{}, t)
 }
 
-// carrier returns the connection for a request, or nil for the pool.
+// carrier returns the stand-in's connection if ctx is from its [DedicatedConn.Carry]. Otherwise it returns nil, which
+// means that the request uses the pool, and it lets the pool dial at once.
 func (h *standInHook) carrier(ctx context.Context) *DedicatedConn {
 	s := h.current.Load()
 	if !s.isUsable() {
@@ -165,7 +167,7 @@ func (t *DedicatedConn) process(ctx context.Context, r request) (first error) {
 	case <-ctx.Done():
 		return r.fail(ctx.Err())
 	}
-	if ctx.Err() != nil { // a late script could shorten a TTL
+	if ctx.Err() != nil { // send nothing now: a late renewal could shorten a TTL that was extended since
 		<-t.calling
 		return r.fail(ctx.Err())
 	}
@@ -197,7 +199,7 @@ func (t *DedicatedConn) process(ctx context.Context, r request) (first error) {
 	return first
 }
 
-// words returns the commands as go-redis would send them.
+// words returns each command as a list of strings, its name and arguments, formatted as go-redis would send them.
 func (r request) words() [][]string {
 	r.dereferenceArgs()
 	commands := make([][]string, len(r.cmds))

@@ -10,9 +10,10 @@ import (
 )
 
 const (
-	// urgentHold and calmHold say how long a setup without a reply keeps the next setup from beginning. A holder waits
-	// for urgentHold, unless the server may have a queue. Otherwise the wait is calmHold for each pending setup.
-	// Waiting until the setup times out would take too long, since a proxy may accept a connection and never reply.
+	// urgentHold and calmHold say how long the dialer waits for the server to reply to a setup before it begins another
+	// setup. A holder waits for urgentHold, unless the server may have a queue of handshakes. Otherwise the wait is
+	// calmHold times the number of pending setups. Waiting until the setup times out would take too long, since a proxy
+	// may accept a connection and never reply.
 	urgentHold = time.Second
 	calmHold   = 3 * time.Second
 	// After a timeout, the dialer pauses before the next setup. The pause doubles with each timeout, from the first of
@@ -22,9 +23,10 @@ const (
 	// For queueTime after a refused dial or a late reply, the dialer assumes that the server may have a queue of
 	// handshakes. A refusal counts because all clients connect at once when the server has started.
 	queueTime = 10 * time.Second
-	// A refused dial suggests a queue only if the server has once replied within nearbyReply. A holder that is further
-	// away thus sends no probes after a refusal. A probe would delay its new handshake by two round trips, which is too
-	// long if the server has restarted without its data.
+	// nearbyReply is the longest reply time of a server that counts as nearby. After a refused dial, a holder assumes a
+	// queue of handshakes, and so probes before it repeats a setup, only if the server has ever replied that fast. A
+	// probe delays the new handshake by two round trips. On a slower link, a server that has restarted without its data
+	// could give the holder's locks to other clients in that time.
 	nearbyReply = 75 * time.Millisecond
 )
 
@@ -32,7 +34,7 @@ const (
 type dialerState int
 
 const (
-	// serverHealthy: setups run side by side, and end with the handshake.
+	// serverHealthy is the normal state. Several setups may run at once, and they send no PING after the handshake.
 	serverHealthy dialerState = iota
 	// serverInDoubt lasts from a failure until the PING of a setup is answered within a second. Setups run one at a
 	// time.
@@ -50,8 +52,8 @@ func (s dialerState) mayHaveQueue() bool { return s == serverStarting || s == se
 // history records the recent events from which [tlsDialer.state] derives the [dialerState].
 type history struct {
 	hasFailed   bool  // something has failed or been late since the last PING that was answered in time
-	isNearby    bool  // see nearbyReply
-	lastAwaited Stage // the step that was last waited for, which the error of a dial that gives up names
+	isNearby    bool  // the server has replied to a handshake or PING within nearbyReply at least once
+	lastAwaited Stage // the latest step of connecting; a dial that times out reports it in its error
 	refusedAt   time.Time
 	busyUntil   time.Time
 	heldFrom    time.Time     // when the last setup began or got a late reply; urgentHold and calmHold start here
@@ -59,8 +61,8 @@ type history struct {
 	pause       time.Duration // the last pause after a timeout, before its random part was taken off
 	pausedUntil time.Time
 	probedAt    time.Time
-	queueEnd    time.Time // see awaitEndOfQueue
-	yieldUntil  time.Time // see [Yielding]
+	queueEnd    time.Time // when the server's queue is expected to be empty; see awaitEndOfQueue
+	yieldUntil  time.Time // until then, a dial that is marked with [Yielding] begins no setup
 }
 
 type yieldingKey struct{}
@@ -112,7 +114,8 @@ func (d *tlsDialer) keepsWaiting(asked time.Time) bool {
 	return true
 }
 
-// admit adds s to the pending setups and returns true, unless a spare has turned up or the dial has to wait again.
+// admit adds s to the pending setups and returns true. It returns false instead if, during the TCP connect of s, a
+// spare has become available or a reason to wait has come up, such as another dial's setup.
 func (d *tlsDialer) admit(ctx context.Context, s *setup, c connector) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -193,7 +196,7 @@ func (d *tlsDialer) recordReply(took time.Duration) {
 }
 
 func (d *tlsDialer) recordFailedDial(err error) {
-	if errors.Is(err, context.Canceled) { // by this side
+	if errors.Is(err, context.Canceled) { // the caller has canceled the dial, which says nothing about the server
 		return
 	}
 	d.mu.Lock()
@@ -218,8 +221,8 @@ func (d *tlsDialer) recordFailure(err error) {
 	d.fail(err)
 }
 
-// recordWaste is called when a timeout has closed a connection that may not have got past its login, so that its
-// handshake was wasted. It lengthens the pause between setups, and has a spare prepared after that pause.
+// recordWaste is called when a new connection was closed after a timeout, probably still in its login, so that its TLS
+// handshake was wasted. It lengthens the pause between setups, and schedules a setup for a spare after that pause.
 func (d *tlsDialer) recordWaste() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -287,8 +290,8 @@ func (d *tlsDialer) heldBySetups() time.Duration {
 	return d.held(d.heldFrom, max(1, len(d.pending)))
 }
 
-// held returns how much longer a new setup must wait for count connections that have had no reply since the given time.
-// A result of 0 or less means that it need not wait.
+// held returns how much longer the dialer waits for a reply before it tries a new connection. count connections have
+// been waiting for replies, starting at the time since. A result of 0 or less means that the wait is over.
 func (d *tlsDialer) held(since time.Time, count int) time.Duration {
 	if since.Before(d.lostBefore) {
 		return 0
@@ -303,8 +306,9 @@ func (d *tlsDialer) held(since time.Time, count int) time.Duration {
 	return held
 }
 
-// fail records a failure. An error other than a timeout may mean that the server has restarted. fail then forgets all
-// signs of a queue, since they were about the old server process and would only delay a holder.
+// fail records a failure. An error other than a timeout may mean that the server has restarted. fail then stops
+// assuming that the server has a queue of handshakes: the refusals and late replies that suggested a queue came before
+// the restart, and waiting for that queue would only delay a holder.
 func (d *tlsDialer) fail(err error) {
 	d.hasFailed = true
 	switch {
@@ -338,7 +342,7 @@ func (d *tlsDialer) lengthenPause() {
 		// A holder pauses only briefly: it has no open connection during the pause, so it would not notice a restart.
 		longest = urgentHold
 	case d.state() == serverBusy:
-		longest = queueTime // so that even a server with far too many clients recovers
+		longest = queueTime // a longer pause means fewer handshakes, so an overloaded server can catch up
 	}
 	d.pause = min(max(2*d.pause, firstTimeoutPause), longest)
 	d.pausedUntil = now.Add(d.pause - rand.N(d.pause/2))

@@ -15,7 +15,8 @@ type PasswordSource interface {
 	Password(ctx context.Context) (string, error)
 	// Refused is called when a server rejects the login.
 	Refused()
-	// Secrets hides the passwords that were given out. It is called often.
+	// Secrets returns a [Secrets] with the passwords that Password has returned, to remove them from error texts. It is
+	// called often, so it must be cheap.
 	Secrets() Secrets
 }
 

@@ -46,7 +46,7 @@ func (n *Node) FailingOver(ctx context.Context) bool {
 	}
 
 	failingOver := false
-	newest := make(map[bool]int64) // the greatest epoch, by inURL
+	newest := make(map[bool]int64) // the greatest epoch of the sentinels in the URL (true) and the others (false)
 	for received := 0; received < len(asked); received++ {
 		v := <-views
 		failingOver = failingOver || v.failingOver

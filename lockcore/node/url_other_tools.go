@@ -33,8 +33,8 @@ var (
 	})
 )
 
-// Split returns the URLs of a list that has commas, semicolons or spaces between them, without quotes.
-// The hosts of one URL stay together.
+// Split splits a list of URLs at the commas, semicolons or spaces between them, and removes quotes. A URL with several
+// hosts, such as redis+cluster://a,b, stays in one piece.
 func Split(list string) []string {
 	list = unquote(list)
 	words := strings.Fields(list)
@@ -152,7 +152,7 @@ var parameterAlternatives = map[string]string{
 var errUnknownParameter = errors.New("the URL has an unknown parameter after '?'; " +
 	"use db=N if it selects the database, otherwise remove it; " + hint)
 
-// readParameters reads a URL's query. encrypted is what the scheme says.
+// readParameters parses a URL's query. encrypted is true if the URL's scheme asks for TLS, as rediss:// does.
 func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 	p := parameters{encrypted: encrypted}
 	query, err := url.ParseQuery(rawQuery)
@@ -187,7 +187,8 @@ func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 			p.insecure = insecure
 			verifyParameter = name
 		case "tls_verify_node_host":
-			// dlock does this by default: it verifies each server against the host that it connects to.
+			// Ignore this parameter: dlock by default verifies each server's certificate against the host that it
+			// connects to.
 		default:
 			if err := checkIgnorable(name, query[key]); err != nil {
 				return p, err
