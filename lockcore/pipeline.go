@@ -184,6 +184,9 @@ func (p *pipeliner) unlockAndStart(now time.Time) {
 // of which costs both sides as much as a pipeline. Pipelines that hang hold up
 // no others, unless there are so many that the node must be what hangs.
 func (p *pipeliner) mayStart(now time.Time) bool {
+	if p.mustSpareServer() {
+		return len(p.inFlight) == 0
+	}
 	if p.rtt > slowestFast {
 		return len(p.inFlight) < slowWindow
 	}

@@ -13,7 +13,10 @@ func (p *pipeliner) connect(ctx context.Context, start time.Time) (context.Conte
 		return standIn.Carry(ctx), nil
 	}
 
-	if p.mayLogInLate() {
+	p.mu.Lock()
+	awaitsLogin := p.mustSpareServer()
+	p.mu.Unlock()
+	if awaitsLogin {
 		if err := node.DriverOf(p.node).AwaitLogin(ctx); err != nil {
 			p.observe(start, time.Now(), false)
 			return nil, err
@@ -28,14 +31,16 @@ func (p *pipeliner) connect(ctx context.Context, start time.Time) (context.Conte
 	return ctx, nil
 }
 
-// mayLogInLate reports whether the pool may need a new TLS connection, whose login could outlast the pipeline.
-func (p *pipeliner) mayLogInLate() bool {
+// mustSpareServer reports whether the node's TLS server is busy, or the pool needs a new connection after a failure.
+// One pipeline is then sent at a time, since each further one would need a handshake. It first awaits the reply to
+// a PING, since go-redis closes a connection whose login or script times out. p.mu must be held.
+func (p *pipeliner) mustSpareServer() bool {
 	if p.node == nil || !p.node.IsInDoubt() {
 		return false
 	}
-	// Requests find dead connections in the pool sooner than one PING after the other would.
-	hasNoConnection := p.client.PoolStats().IdleConns == 0
-	return hasNoConnection && (p.isUnanswered() || p.node.IsBusy())
+	// If the pool has connections, they may all be dead. Requests find that out sooner than one PING after the other.
+	needsConnection := p.newest.unanswered && p.client.PoolStats().IdleConns == 0
+	return needsConnection || p.node.IsBusy()
 }
 
 // standIn returns the watch's connection while that stands in for the pool, and otherwise nil. s may be nil.

@@ -33,6 +33,22 @@ func (s *scene) holdOnABusyServer() *tlsHolder {
 	return h
 }
 
+// holdWithoutWatch holds a lock without a watchdog. Its Locker has a subscription, unless it never waits.
+func (s *scene) holdWithoutWatch(opts ...lockcore.Option) *tlsHolder {
+	h := s.holdOverTLS(30 * time.Second)
+	s.is("the release", h.lock.Release(background), nil)
+	_ = h.locker.Close()
+
+	var err error
+	h.locker, err = lockcore.New([]*node.Node{h.node}, s.plan.mutation, lockcore.WithNodeTimeout(2*time.Second))
+	s.is("the Locker", err, nil)
+	h.lock, err = h.locker.Acquire(background, "job", append(opts, tenMinutes, unrenewed)...)
+	s.is("the lock", err, nil)
+	time.Sleep(time.Second)
+	h.before = len(h.Handshakes())
+	return h
+}
+
 // timeToCheckIn restarts the server empty, and returns how long the holder takes to begin the quarantine.
 func (s *scene) timeToCheckIn(h *tlsHolder, then tlstest.Conduct) time.Duration {
 	s.nodes[0].restart(noData)
@@ -160,16 +176,9 @@ func patientWatchMissesARestart(s *scene) bool {
 
 // No watch connects first. A handshake, its PING and the login take longer than a pipeline may.
 func distantPoolReconnectsLate(s *scene) bool {
-	h := s.holdOverTLS(30 * time.Second)
+	h := s.holdWithoutWatch(lockcore.WithoutWait())
 	defer h.close()
-	s.is("the release", h.lock.Release(background), nil)
-	_ = h.locker.Close()
-	l, err := lockcore.New([]*node.Node{h.node}, s.plan.mutation, lockcore.WithNodeTimeout(2*time.Second))
-	s.is("the Locker", err, nil)
-	defer l.Close()
-	k, err := l.TryAcquire(background, "job", tenMinutes, unrenewed)
-	s.is("the lock", err, nil)
-	time.Sleep(time.Second)
+	k := h.lock
 
 	s.refuseFor(h, 0, tlstest.Conduct{Refuses: true})
 	_ = k.Extend(background)
@@ -239,6 +248,39 @@ func standInDelaysAnotherLocker(s *scene) bool {
 	h.Set(tlstest.Conduct{})
 	time.Sleep(5 * time.Second)
 	return h.node.Client().PoolStats().IdleConns == 0
+}
+
+// Without a watch, as with Redlock, the subscription is the first to reconnect. Only one handshake gets a reply.
+func subscriptionTakesTheOnlyConnection(s *scene) bool {
+	h := s.holdWithoutWatch()
+	defer h.close()
+	k := h.lock
+
+	s.refuseFor(h, time.Second, tlstest.Conduct{Refuses: true})
+	_ = k.Extend(background) // it finds the pool's connection closed
+	h.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+	time.Sleep(500 * time.Millisecond)
+	h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
+	time.Sleep(2 * time.Second)
+	return k.Extend(background) != nil
+}
+
+func waitingRequestsEachConnect(s *scene) bool {
+	h := s.holdWithoutWatch(lockcore.WithoutWait())
+	defer h.close()
+	s.refuseFor(h, 0, tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond, RoundTrip: 50 * time.Millisecond})
+	for range 3 { // one may find a closed connection, and one begins the late handshake
+		_ = h.lock.Extend(background)
+	}
+	before := h.newHandshakes()
+
+	var requests sync.WaitGroup
+	for i := range 5 {
+		requests.Go(func() { _ = h.locker.Do(background, fmt.Sprint(i), noWork, lockcore.WithoutWait(), unrenewed) })
+		time.Sleep(25 * time.Millisecond)
+	}
+	requests.Wait()
+	return h.newHandshakes() > before
 }
 
 // A firewall forgets all open connections, of which the pool has many.

@@ -108,6 +108,8 @@ var safeguards = map[string]struct {
 	"retired stand-in":     {single: true, play: standInOutlastsADemotion},
 	"shared stand-in":      {single: true, play: standInDelaysAnotherLocker},
 	"serial cleanup":       {single: true, play: droppedPoolStopsAHolder},
+	"subscription first":   {single: true, play: subscriptionTakesTheOnlyConnection},
+	"parallel pipelines":   {single: true, play: waitingRequestsEachConnect},
 	"retired spare":        {single: true, play: spareOutlastsADemotion},
 	"closed spare":         {single: true, play: closedSpareIsHandedOut},
 	"former user":          {single: true, play: formerUserReachesASpare},

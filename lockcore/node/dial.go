@@ -44,7 +44,7 @@ func (n *Node) dialer(dial dialFunc, c *tls.Config) dialFunc {
 	}
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		if c != nil {
-			return n.dialerTo(addr).connect(ctx, connector{
+			return n.dialerTo(addr).connectPoolFirst(ctx, connector{
 				node:    n,
 				dial:    func(ctx context.Context) (net.Conn, error) { return dial(ctx, network, addr) },
 				encrypt: func(ctx context.Context, raw net.Conn) (net.Conn, error) { return handshake(ctx, raw, addr, c) },

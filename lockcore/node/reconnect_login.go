@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"net"
 	"sync"
 	"time"
 
@@ -87,4 +88,27 @@ func (d *Driver) pingPatiently() error {
 		return nil
 	}
 	return err
+}
+
+// The pool has 1/offerShare of a [Yielding] dial's longest delay to take its connection. After an outage it may need a
+// second, since go-redis then dials only that often.
+const offerShare = 50
+
+// connectPoolFirst is [tlsDialer.connect], but a [Yielding] dial of a holder first offers its connection to the pool
+// if the server is busy. The renewals would otherwise need a second handshake, at the end of the server's queue.
+func (d *tlsDialer) connectPoolFirst(ctx context.Context, c connector) (net.Conn, error) {
+	conn, err := d.connect(ctx, c)
+	mayPoolNeedIt := d == c.node.mainDialer() && c.node.hasLeases() && c.node.IsBusy()
+	longest, isYielding := ctx.Value(yieldingKey{}).(time.Duration)
+	if err != nil || !isYielding || !mayPoolNeedIt {
+		return conn, err
+	}
+
+	_ = conn.Close() // it is unused, and so becomes a spare
+	DriverOf(c.node).joinLogin()
+	select {
+	case <-time.After(longest / offerShare):
+	case <-ctx.Done():
+	}
+	return d.connect(ctx, c) // it takes the spare again if the pool has left that
 }

@@ -62,16 +62,18 @@ type history struct {
 	pausedUntil time.Time
 	probedAt    time.Time
 	queueEnd    time.Time // when the server's queue is expected to be empty; see awaitEndOfQueue
-	yieldUntil  time.Time // until then, a dial that is marked with [Yielding] begins no setup
+	// A dial that is marked with [Yielding] begins no setup from yieldFrom on, for yieldShare of its longest delay.
+	yieldFrom  time.Time
+	yieldShare float64
 }
 
 type yieldingKey struct{}
 
 // Yielding marks the context of a dial that no lease depends on, such as that of a waiter's subscription. On a busy
-// server, such a dial puts off its TLS handshake for a random time of up to 10 s. Redis serves no command while new
+// server, such a dial puts off its TLS handshake for a random time up to longest. Redis serves no command while new
 // connections are queued, so more handshakes at that moment would make the holders' renewals time out.
-func Yielding(ctx context.Context) context.Context {
-	return context.WithValue(ctx, yieldingKey{}, true)
+func Yielding(ctx context.Context, longest time.Duration) context.Context {
+	return context.WithValue(ctx, yieldingKey{}, longest)
 }
 
 // currentState locks d.mu and returns the state. A nil dialer, as for a node without TLS, reports serverHealthy.
@@ -228,7 +230,9 @@ func (d *tlsDialer) recordWaste() {
 	defer d.mu.Unlock()
 	d.lastAwaited = Hello
 	d.lengthenPause()
-	go d.prepareSpare(time.Until(d.pausedUntil))
+	if d.state() != serverBusy { // a busy server gets no handshake that nobody waits for
+		go d.prepareSpare(time.Until(d.pausedUntil))
+	}
 }
 
 // recordService is called when a new connection has got past its login and served a request. It resets the pause
@@ -271,8 +275,10 @@ func (d *tlsDialer) wait(ctx context.Context) time.Duration {
 	if d.awaitsAnother() {
 		wait = max(wait, d.heldBySetups())
 	}
-	if ctx.Value(yieldingKey{}) != nil {
-		wait = max(wait, time.Until(d.yieldUntil))
+	longest, isYielding := ctx.Value(yieldingKey{}).(time.Duration)
+	if isYielding {
+		delay := time.Duration(d.yieldShare * float64(longest))
+		wait = max(wait, time.Until(d.yieldFrom.Add(delay)))
 	}
 	return wait
 }
@@ -316,7 +322,7 @@ func (d *tlsDialer) fail(err error) {
 		d.refusedAt = time.Time{}
 		d.busyUntil = time.Time{}
 		d.queueEnd = time.Time{}
-		d.yieldUntil = time.Time{}
+		d.yieldFrom = time.Time{}
 	case d.state() == serverBusy:
 		d.lengthenPause()
 	}
@@ -324,7 +330,8 @@ func (d *tlsDialer) fail(err error) {
 
 func (d *tlsDialer) yieldIfBusy() {
 	if d.state() == serverBusy {
-		d.yieldUntil = time.Now().Add(rand.N(queueTime))
+		d.yieldFrom = time.Now()
+		d.yieldShare = rand.Float64()
 	}
 }
 
