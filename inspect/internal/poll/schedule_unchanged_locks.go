@@ -108,8 +108,8 @@ func (t *watchScheduler) markVisible(interval time.Duration) {
 	t.rebuildVisible = !t.rotation.on || len(t.inspector.nowVisible()) > 0 || t.polls%t.companionPolls == 0
 }
 
-// companionPolls returns n such that a Watch of so many keys reads the companions and the idle time of a lock in the
-// background in every nth poll.
+// companionPolls returns the number of polls between two reads of a lock's companions and idle time, in a Watch of so
+// many keys. It applies to locks that are not [watchScheduler.inForeground], such as those off screen.
 func companionPolls(keys int, interval time.Duration) int {
 	polls := int(max(1, companionsAge/interval))
 	if keys <= visibleUsual {

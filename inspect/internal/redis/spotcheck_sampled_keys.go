@@ -24,7 +24,7 @@ type sampledKeys struct {
 
 type sampledKey struct {
 	class     sampledClass
-	isOutside bool             // the scan has skipped the key without reading it, and has counted it as skipped
+	isOutside bool             // the scan skipped the key by its name and counted it; a separate read gave the sample
 	sample    *evidence.Sample // nil for data that no client would use as a lock
 }
 

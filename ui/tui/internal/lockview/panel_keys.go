@@ -53,7 +53,7 @@ func traceWouldSettle(l *inspect.Lock) bool {
 		return false
 	}
 	s := lockdesc.StatusOf(l)
-	suspected := s.Unconfirmed && s.Name != inspect.StatusLost // a trace cannot see an eviction
+	suspected := s.Unconfirmed && s.Name != inspect.StatusLost // the server may have dropped the key, as by eviction, which a trace cannot confirm
 	stuck := l.Overdue() || l.HoldStatus().Name == inspect.StatusLongHeld || s.Name == inspect.StatusNoExpiry
 	mayHaveWaiters := l.LikelyAwaited() || stuck && !l.Waiters.Known
 	return suspected || mayHaveWaiters
