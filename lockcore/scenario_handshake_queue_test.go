@@ -202,6 +202,20 @@ func holderNeedsASecondHandshake(s *scene) bool {
 	return !isRenewed || h.newHandshakes() > 1
 }
 
+// A request waits for a connection when the watch gets its late one.
+func poolDialsBesideTheWatch(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	s.refuseFor(h, 0, tlstest.Conduct{Refuses: true})
+	_ = h.node.Ping(background) // it finds the pool's connection closed
+	time.Sleep(time.Second)
+	h.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond, RoundTrip: 20 * time.Millisecond})
+	time.Sleep(time.Second)
+	_ = h.node.Ping(background)
+	time.Sleep(time.Second)
+	return h.newHandshakes() > 1
+}
+
 func poolNeverReturns(s *scene) bool {
 	h := s.holdOnABusyServer()
 	defer h.close()

@@ -101,7 +101,7 @@ var safeguards = map[string]struct {
 	"unprobed watch":       {single: true, play: patientWatchMissesARestart},
 	"foreground login":     {single: true, play: distantPoolReconnectsLate},
 	"no stand-in":          {single: true, play: holderNeedsASecondHandshake},
-	"pool first":           {single: true, play: holderNeedsASecondHandshake},
+	"pool first":           {single: true, play: poolDialsBesideTheWatch},
 	"impatient pool":       {single: true, play: holderNeedsASecondHandshake},
 	"endless stand-in":     {single: true, play: poolNeverReturns},
 	"stand-in alone":       {single: true, play: standInLocksOthersOut},
