@@ -310,6 +310,10 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 		return
 	}
 
+	if p.isInDoubt() { // the wait for its turn must not delay Close
+		limit -= start.Sub(fresh[len(fresh)-1].queued)
+	}
+
 	// The sockets have time limits too, but not what else may take time: the
 	// wait for a connection, and making one.
 	ctx, err := p.connect(pl.limit.start(carried(fresh), start, limit), start)

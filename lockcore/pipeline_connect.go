@@ -9,20 +9,18 @@ import (
 
 // connect does what must precede a pipeline that has begun at start, and returns the context for its commands.
 func (p *pipeliner) connect(ctx context.Context, start time.Time) (context.Context, error) {
-	if standIn := p.single.standIn(); standIn != nil {
+	standIn := p.single.standIn()
+	if standIn != nil {
 		return standIn.Carry(ctx), nil
 	}
 
-	p.mu.Lock()
-	awaitsLogin := p.mustSpareServer()
-	p.mu.Unlock()
-	if awaitsLogin {
-		if err := node.DriverOf(p.node).AwaitLogin(ctx); err != nil {
-			p.observe(start, time.Now(), false)
+	if p.isInDoubt() {
+		if err := p.awaitLogin(ctx, start); err != nil {
 			return nil, err
 		}
 	}
-	if checkIn := p.checkIn.Load(); checkIn != nil {
+	checkIn := p.checkIn.Load()
+	if checkIn != nil {
 		if err := (*checkIn)(ctx); err != nil {
 			return nil, err
 		}
@@ -31,16 +29,32 @@ func (p *pipeliner) connect(ctx context.Context, start time.Time) (context.Conte
 	return ctx, nil
 }
 
-// mustSpareServer reports whether the node's TLS server is busy, or the pool needs a new connection after a failure.
-// One pipeline is then sent at a time, since each further one would need a handshake. It first awaits the reply to
-// a PING, since go-redis closes a connection whose login or script times out. p.mu must be held.
+// mustSpareServer reports whether only one pipeline may be in flight, since each further one would cost a TLS server
+// in trouble a handshake. p.mu must be held.
 func (p *pipeliner) mustSpareServer() bool {
-	if p.node == nil || !p.node.IsInDoubt() {
-		return false
+	return p.isInDoubt() && (p.node.IsBusy() || p.needsLogin())
+}
+
+// needsLogin reports whether the pool lacks a connection, whose login could outlast a pipeline. p.mu must be held.
+// If the pool has connections, they may all be dead. Requests find that out sooner than one PING after the other.
+func (p *pipeliner) needsLogin() bool {
+	return (p.newest.unanswered || p.node.IsBusy()) && p.client.PoolStats().IdleConns == 0
+}
+
+func (p *pipeliner) isInDoubt() bool { return p.node != nil && p.node.IsInDoubt() }
+
+func (p *pipeliner) awaitLogin(ctx context.Context, start time.Time) error {
+	p.mu.Lock()
+	needsLogin := p.needsLogin()
+	p.mu.Unlock()
+	if !needsLogin {
+		return nil
 	}
-	// If the pool has connections, they may all be dead. Requests find that out sooner than one PING after the other.
-	needsConnection := p.newest.unanswered && p.client.PoolStats().IdleConns == 0
-	return needsConnection || p.node.IsBusy()
+	err := node.DriverOf(p.node).AwaitLogin(ctx)
+	if err != nil {
+		p.observe(start, time.Now(), false)
+	}
+	return err
 }
 
 // standIn returns the watch's connection while that stands in for the pool, and otherwise nil. s may be nil.

@@ -194,12 +194,12 @@ func (l *Locker) delivers(i int, key string) bool {
 // server delivers.
 func (l *Locker) listen(ctx context.Context, i int, server subscriber, ready *atomic.Bool) {
 	s := subscription{
-		server:       server,
-		channel:      l.voters[i].channel,
-		pingTimeout:  max(minPingTimeout, l.voters[i].Timeout()),
-		longestYield: l.longestYield(),
-		awaitRedial:  l.awaitRedial,
-		single:       l.single,
+		server:      server,
+		channel:     l.voters[i].channel,
+		pingTimeout: max(minPingTimeout, l.voters[i].Timeout()),
+		yield:       l.subscriptionYield(),
+		awaitRedial: l.awaitRedial,
+		single:      l.single,
 	}
 
 	deliveries := s.deliveries(ctx)

@@ -31,12 +31,12 @@ type subscriber interface {
 // PING, which succeeds for many minutes on a connection that a firewall has dropped.
 // This one waits for the reply, and replaces the connection if there is none.
 type subscription struct {
-	server       subscriber
-	channel      string
-	pingTimeout  time.Duration
-	longestYield time.Duration // see [node.Yielding]
-	awaitRedial  func(ctx context.Context, outage time.Duration) error
-	single       *singleServer // nil for none
+	server      subscriber
+	channel     string
+	pingTimeout time.Duration
+	yield       node.Yield
+	awaitRedial func(ctx context.Context, outage time.Duration) error
+	single      *singleServer // nil for none
 }
 
 // delivery is a message, or else a change of whether the server delivers.
@@ -85,19 +85,19 @@ func (s subscription) deliveries(ctx context.Context) iter.Seq[delivery] {
 	}
 }
 
-// longestYield is how long a subscription may put off its handshake with a busy TLS server. With Redlock, it spreads
-// the handshakes so widely that they delay no renewal. On a single node, exclusion can depend on its check-in.
-func (l *Locker) longestYield() time.Duration {
+// subscriptionYield lets a Redlock node's subscriptions delay no renewal. Their offer outlasts the second that
+// go-redis pauses between its dials after an outage. On a single node, exclusion can depend on a prompt check-in.
+func (l *Locker) subscriptionYield() node.Yield {
 	if len(l.voters) > 1 {
-		return time.Minute
+		return node.Yield{Longest: time.Minute, Offer: 1200 * time.Millisecond}
 	}
-	return 10 * time.Second
+	return node.Yield{Longest: 10 * time.Second}
 }
 
 // receive reads one PubSub, which reconnects by itself after an isolated error.
 // It reports whether another PubSub is to take over.
 func (s subscription) receive(ctx context.Context, yield func(delivery) bool, o *outage) bool {
-	ctx, cancel := context.WithCancel(node.Yielding(ctx, s.longestYield))
+	ctx, cancel := context.WithCancel(node.Yielding(ctx, s.yield))
 	sub := s.server.Subscribe(ctx) // connects with the first channel, below
 	x := exchange{replied: make(chan struct{}, 1)}
 	var helpers sync.WaitGroup

@@ -1,6 +1,7 @@
 package lockcore_test
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -33,8 +34,8 @@ func (s *scene) holdOnABusyServer() *tlsHolder {
 	return h
 }
 
-// holdWithoutWatch holds a lock without a watchdog. Its Locker has a subscription, unless it never waits.
-func (s *scene) holdWithoutWatch(opts ...lockcore.Option) *tlsHolder {
+// holdWithoutWatch holds a lock whose Locker has only its pool.
+func (s *scene) holdWithoutWatch() *tlsHolder {
 	h := s.holdOverTLS(30 * time.Second)
 	s.is("the release", h.lock.Release(background), nil)
 	_ = h.locker.Close()
@@ -42,7 +43,7 @@ func (s *scene) holdWithoutWatch(opts ...lockcore.Option) *tlsHolder {
 	var err error
 	h.locker, err = lockcore.New([]*node.Node{h.node}, s.plan.mutation, lockcore.WithNodeTimeout(2*time.Second))
 	s.is("the Locker", err, nil)
-	h.lock, err = h.locker.Acquire(background, "job", append(opts, tenMinutes, unrenewed)...)
+	h.lock, err = h.locker.TryAcquire(background, "job", tenMinutes, unrenewed)
 	s.is("the lock", err, nil)
 	time.Sleep(time.Second)
 	h.before = len(h.Handshakes())
@@ -176,7 +177,7 @@ func patientWatchMissesARestart(s *scene) bool {
 
 // No watch connects first. A handshake, its PING and the login take longer than a pipeline may.
 func distantPoolReconnectsLate(s *scene) bool {
-	h := s.holdWithoutWatch(lockcore.WithoutWait())
+	h := s.holdWithoutWatch()
 	defer h.close()
 	k := h.lock
 
@@ -264,23 +265,25 @@ func standInDelaysAnotherLocker(s *scene) bool {
 	return h.node.Client().PoolStats().IdleConns == 0
 }
 
-// Without a watch, as with Redlock, the subscription is the first to reconnect. Only one handshake gets a reply.
+// The subscription of a Redlock node is the first to reconnect. Only one handshake gets a reply.
 func subscriptionTakesTheOnlyConnection(s *scene) bool {
 	h := s.holdWithoutWatch()
 	defer h.close()
-	k := h.lock
+	s.refuseFor(h, 0, tlstest.Conduct{Refuses: true})
+	_ = h.lock.Extend(background) // it finds the pool's connection closed
+	_ = h.lock.Extend(background)
 
-	s.refuseFor(h, time.Second, tlstest.Conduct{Refuses: true})
-	_ = k.Extend(background) // it finds the pool's connection closed
 	h.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
-	time.Sleep(500 * time.Millisecond)
-	h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
-	time.Sleep(2 * time.Second)
-	return k.Extend(background) != nil
+	time.AfterFunc(500*time.Millisecond, func() { h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never}) })
+	ctx, cancel := context.WithTimeout(background, 3*time.Second)
+	defer cancel()
+	yielding := node.Yielding(ctx, node.Yield{Longest: time.Minute, Offer: time.Second})
+	defer h.node.Client().Subscribe(yielding, "handovers").Close()
+	return h.lock.Extend(background) != nil
 }
 
 func waitingRequestsEachConnect(s *scene) bool {
-	h := s.holdWithoutWatch(lockcore.WithoutWait())
+	h := s.holdWithoutWatch()
 	defer h.close()
 	s.refuseFor(h, 0, tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond, RoundTrip: 50 * time.Millisecond})
 	for range 3 { // one may find a closed connection, and one begins the late handshake

@@ -745,7 +745,7 @@ func TestASubscriptionYieldsOnlyToABusyServer(t *testing.T) {
 			// Of five random waits, one at least outlasts the login.
 			for range 5 {
 				sub := s.node.Client().Subscribe(s.t.Context())
-				if err := sub.Subscribe(node.Yielding(s.t.Context(), 10*time.Second), "c"); err != nil {
+				if err := sub.Subscribe(node.Yielding(s.t.Context(), node.Yield{Longest: 10 * time.Second}), "c"); err != nil {
 					s.t.Error(err)
 				}
 				_ = sub.Close()

@@ -90,24 +90,20 @@ func (d *Driver) pingPatiently() error {
 	return err
 }
 
-// The pool has 1/offerShare of a [Yielding] dial's longest delay to take its connection. After an outage it may need a
-// second, since go-redis then dials only that often.
-const offerShare = 50
-
-// connectPoolFirst is [tlsDialer.connect], but a [Yielding] dial of a holder first offers its connection to the pool
+// connectPoolFirst is [tlsDialer.connect], but a [Yielding] dial of a holder can first offer its connection to the pool
 // if the server is busy. The renewals would otherwise need a second handshake, at the end of the server's queue.
 func (d *tlsDialer) connectPoolFirst(ctx context.Context, c connector) (net.Conn, error) {
 	conn, err := d.connect(ctx, c)
 	mayPoolNeedIt := d == c.node.mainDialer() && c.node.hasLeases() && c.node.IsBusy()
-	longest, isYielding := ctx.Value(yieldingKey{}).(time.Duration)
-	if err != nil || !isYielding || !mayPoolNeedIt {
+	yield, _ := ctx.Value(yieldingKey{}).(Yield)
+	if err != nil || yield.Offer == 0 || !mayPoolNeedIt {
 		return conn, err
 	}
 
 	_ = conn.Close() // it is unused, and so becomes a spare
 	DriverOf(c.node).joinLogin()
 	select {
-	case <-time.After(longest / offerShare):
+	case <-time.After(yield.Offer):
 	case <-ctx.Done():
 	}
 	return d.connect(ctx, c) // it takes the spare again if the pool has left that

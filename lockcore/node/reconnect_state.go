@@ -67,13 +67,21 @@ type history struct {
 	yieldShare float64
 }
 
+// Yield says how far a dial gives way to the renewals on a busy TLS server.
+type Yield struct {
+	// Longest limits the random time by which the dial puts off its handshake.
+	Longest time.Duration
+	// Offer is how long the pool may take the dial's connection before the dial does.
+	Offer time.Duration
+}
+
 type yieldingKey struct{}
 
 // Yielding marks the context of a dial that no lease depends on, such as that of a waiter's subscription. On a busy
-// server, such a dial puts off its TLS handshake for a random time up to longest. Redis serves no command while new
+// server, such a dial puts off its TLS handshake for a random time. Redis serves no command while new
 // connections are queued, so more handshakes at that moment would make the holders' renewals time out.
-func Yielding(ctx context.Context, longest time.Duration) context.Context {
-	return context.WithValue(ctx, yieldingKey{}, longest)
+func Yielding(ctx context.Context, y Yield) context.Context {
+	return context.WithValue(ctx, yieldingKey{}, y)
 }
 
 // currentState locks d.mu and returns the state. A nil dialer, as for a node without TLS, reports serverHealthy.
@@ -275,9 +283,9 @@ func (d *tlsDialer) wait(ctx context.Context) time.Duration {
 	if d.awaitsAnother() {
 		wait = max(wait, d.heldBySetups())
 	}
-	longest, isYielding := ctx.Value(yieldingKey{}).(time.Duration)
+	yield, isYielding := ctx.Value(yieldingKey{}).(Yield)
 	if isYielding {
-		delay := time.Duration(d.yieldShare * float64(longest))
+		delay := time.Duration(d.yieldShare * float64(yield.Longest))
 		wait = max(wait, time.Until(d.yieldFrom.Add(delay)))
 	}
 	return wait
