@@ -32,7 +32,7 @@ type DedicatedConn struct {
 	invalidated chan struct{}
 
 	dialer         *tlsDialer  // nil without TLS, and for a borrowed node
-	endReservation func()      // stops other dials from waiting for this connection; see [Node.reserveDial]
+	endReservation func()      // stops other dials from waiting for this connection; see [Driver.reserveDial]
 	first          *redis.Cmd  // the command of DedicatedOptions.First if it was sent with the login, or nil
 	isOnReplica    atomic.Bool // INFO has shown that the server is a replica
 
@@ -78,7 +78,7 @@ func (d *Driver) OpenDedicatedConn(ctx context.Context, o DedicatedOptions) (*De
 	if n.life.Err() != nil {
 		return nil, redis.ErrClosed
 	}
-	endReservation := n.reserveDial()
+	endReservation := d.reserveDial()
 	conn, err := dialOverlapping(context.WithValue(ctx, dedicatedKey{}, true), n, o.Login, o.IsUrgent)
 	if err != nil {
 		endReservation()

@@ -84,7 +84,7 @@ func (d *tlsDialer) connect(ctx context.Context, c connector) (net.Conn, error) 
 		// Call turn before takeSpare. If a spare arrives between the two calls, the signal that turn has returned then
 		// still wakes this dial.
 		wait, changed := d.turn(ctx, own != nil)
-		if c.node.defersToDedicated(ctx, d) {
+		if DriverOf(c.node).defersToDedicated(ctx, d) {
 			wait = dialEvery
 		} else if s := d.takeSpare(); s != nil {
 			return d.handOut(s), nil

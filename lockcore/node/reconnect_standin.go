@@ -47,21 +47,22 @@ type dedicatedKey struct{}
 
 // reserveDial announces that a dedicated connection is being opened. Until done is called, the node's other dials wait
 // if [Node.IsInDoubt] is true.
-func (n *Node) reserveDial() (done func()) {
-	n.standIn.connecting.Add(1)
-	return sync.OnceFunc(func() { n.standIn.connecting.Add(-1) })
+func (d *Driver) reserveDial() (done func()) {
+	d.standIn.connecting.Add(1)
+	return sync.OnceFunc(func() { d.standIn.connecting.Add(-1) })
 }
 
 // defersToDedicated reports whether the dial with the context ctx must wait, because a dedicated connection is
 // connecting first after a failure, or is standing in for the pool.
-func (n *Node) defersToDedicated(ctx context.Context, d *tlsDialer) bool {
-	if ctx.Value(dedicatedKey{}) != nil || d != n.mainDialer() {
+func (d *Driver) defersToDedicated(ctx context.Context, dialer *tlsDialer) bool {
+	n := d.node
+	if ctx.Value(dedicatedKey{}) != nil || dialer != n.mainDialer() {
 		return false
 	}
-	if n.standIn.connecting.Load() > 0 && n.IsInDoubt() {
+	if d.standIn.connecting.Load() > 0 && n.IsInDoubt() {
 		return true
 	}
-	s := n.standIn.current.Load()
+	s := d.standIn.current.Load()
 	return s.isUsable() && s.poolWaits.Err() == nil
 }
 
@@ -81,12 +82,12 @@ func (t *DedicatedConn) Settle(mayStandIn bool) {
 
 	s := &standIn{conn: t, generation: t.dialer.generation()}
 	s.poolWaits, s.endPoolWait = context.WithTimeout(n.life, shortestStandIn+rand.N(longestStandIn-shortestStandIn))
-	if !n.standIn.current.CompareAndSwap(nil, s) {
+	if !DriverOf(n).standIn.current.CompareAndSwap(nil, s) {
 		s.endPoolWait()
 		return
 	}
 	go func() {
-		defer n.standIn.current.Store(nil)
+		defer DriverOf(n).standIn.current.Store(nil)
 		s.awaitPool()
 	}()
 }
@@ -113,7 +114,7 @@ func (t *DedicatedConn) StandsIn() bool {
 	if t == nil {
 		return false
 	}
-	s := t.node.standIn.current.Load()
+	s := DriverOf(t.node).standIn.current.Load()
 	return s.isUsable() && s.conn == t
 }
 
