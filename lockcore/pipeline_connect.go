@@ -9,16 +9,18 @@ import (
 
 // connect does what must precede a pipeline that has begun at start, and returns the context for its commands.
 func (p *pipeliner) connect(ctx context.Context, start time.Time) (context.Context, error) {
-	standIn := p.single.standIn()
+	var err error
+	if p.isInDoubt() && p.single.standIn() == nil {
+		err = p.awaitLogin(ctx, start)
+	}
+	standIn := p.single.standIn() // it may have begun meanwhile
 	if standIn != nil {
 		return standIn.Carry(ctx), nil
 	}
-
-	if p.isInDoubt() {
-		if err := p.awaitLogin(ctx, start); err != nil {
-			return nil, err
-		}
+	if err != nil {
+		return nil, err
 	}
+
 	checkIn := p.checkIn.Load()
 	if checkIn != nil {
 		if err := (*checkIn)(ctx); err != nil {

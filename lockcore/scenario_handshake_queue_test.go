@@ -217,6 +217,18 @@ func poolDialsBesideTheWatch(s *scene) bool {
 	return h.newHandshakes() > 1
 }
 
+// The renewal begins shortly before the watch gets its late connection.
+func renewalIgnoresANewStandIn(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	s.refuseFor(h, 0, tlstest.Conduct{Refuses: true})
+	_ = h.lock.Extend(background) // it finds the pool's connection closed
+	h.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond, RoundTrip: 10 * time.Millisecond})
+	time.Sleep(1400 * time.Millisecond)
+	began := time.Now()
+	return h.lock.Extend(background) != nil || time.Since(began) > 500*time.Millisecond
+}
+
 func poolNeverReturns(s *scene) bool {
 	h := s.holdOnABusyServer()
 	defer h.close()

@@ -80,10 +80,13 @@ func (d *tlsDialer) connect(ctx context.Context, c connector) (net.Conn, error) 
 
 	var own *ownSetup
 	defer func() { own.leave() }()
-	for c.node.life.Err() == nil {
+	for began := time.Now(); c.node.life.Err() == nil; {
 		// Call turn before takeSpare. If a spare arrives between the two calls, the signal that turn has returned then
 		// still wakes this dial.
 		wait, changed := d.turn(ctx, own != nil)
+		if DriverOf(c.node).hasStandInSince(began) {
+			return nil, &StageError{TLS, errStoodIn}
+		}
 		if DriverOf(c.node).defersToDedicated(ctx, d) {
 			wait = dialEvery
 		} else if s := d.takeSpare(); s != nil {

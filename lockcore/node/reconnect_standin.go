@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -21,6 +22,7 @@ const shortestStandIn, longestStandIn = 10 * time.Second, time.Minute
 
 // standIn is a dedicated connection that carries the pool's requests.
 type standIn struct {
+	since      time.Time
 	conn       *DedicatedConn
 	generation int64 // demotion.generation when the stand-in began; it is retired once that changes
 	// poolWaits ends when the pool may dial.
@@ -66,6 +68,15 @@ func (d *Driver) defersToDedicated(ctx context.Context, dialer *tlsDialer) bool 
 	return s.isUsable() && s.poolWaits.Err() == nil
 }
 
+var errStoodIn = errors.New("another connection has taken over the requests")
+
+// hasStandInSince reports whether a stand-in has begun after t. A dial that has waited since then ends at once, so that
+// its request can be repeated on the stand-in while the lease is still valid.
+func (d *Driver) hasStandInSince(t time.Time) bool {
+	s := d.standIn.current.Load()
+	return s.isUsable() && s.since.After(t)
+}
+
 // Settle lets the node's other dials go ahead; after a failure, they wait from [Driver.OpenDedicatedConn] until this
 // call. But if the server is busy and mayStandIn is true, the pool's dials go on waiting, and its requests can be sent
 // over t instead; see [DedicatedConn.Carry]. Pass true only if the check-in has been run on t, since the functions of
@@ -80,12 +91,15 @@ func (t *DedicatedConn) Settle(mayStandIn bool) {
 		return
 	}
 
-	s := &standIn{conn: t, generation: t.dialer.generation()}
+	s := &standIn{since: time.Now(), conn: t, generation: t.dialer.generation()}
 	s.poolWaits, s.endPoolWait = context.WithTimeout(n.life, shortestStandIn+rand.N(longestStandIn-shortestStandIn))
 	if !DriverOf(n).standIn.current.CompareAndSwap(nil, s) {
 		s.endPoolWait()
 		return
 	}
+	t.dialer.mu.Lock()
+	t.dialer.wakeDials()
+	t.dialer.mu.Unlock()
 	go func() {
 		defer DriverOf(n).standIn.current.Store(nil)
 		s.awaitPool()
