@@ -198,7 +198,11 @@ func distantPoolReconnectsLate(s *scene) bool {
 func holderNeedsASecondHandshake(s *scene) bool {
 	h := s.holdOnABusyServer()
 	defer h.close()
-	time.Sleep(8 * time.Second)
+	conn := h.dial(time.Second) // as go-redis does in the background after an outage
+	if conn != nil {
+		_ = conn.Close()
+	}
+	time.Sleep(7 * time.Second)
 	isRenewed := h.lock.Remaining() > 18*time.Second
 	return !isRenewed || h.newHandshakes() > 1
 }

@@ -216,6 +216,10 @@ func (w *serverWatch) greet(t *node.DedicatedConn, isFirst bool) (run string, st
 	s := w.server
 	// Before anything else, since a new client waits only for holderGrace. The pool's own check-in reports errors.
 	isCheckedIn := !isFirst && s.checkIn(&watchConn{t, t.FirstReply()}) == nil
+	// Renewals may be waiting. After a load, handleServing could retire a stand-in with the pool, and so comes first.
+	if w.loading == nil {
+		t.Settle(isCheckedIn)
+	}
 	run, stay = w.identify(t)
 	if !stay {
 		return run, false
