@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -118,6 +119,13 @@ func seenTexts(seen demo.Seen) []string {
 	return texts
 }
 
+// storyOf returns the lines of a step without the length of a clock jump.
+// That length grows with each attempt on a busy machine, so the seed does not decide it.
+func storyOf(seen demo.Seen) string {
+	jumpLength := regexp.MustCompile(`jumps \d+ ms`)
+	return jumpLength.ReplaceAllString(strings.Join(seen.Lines, "\n"), "jumps N ms")
+}
+
 // The tour can be gone through from start to end and from end to start, and
 // shows the same for the same seed.
 func TestTour(t *testing.T) {
@@ -146,7 +154,7 @@ func TestTour(t *testing.T) {
 		both.Wait()
 		for i := range min(len(forth), len(back)) {
 			demo.CheckRecorded(t, "tour-"+demo.Steps[i].Name, forth[i], seenTexts)
-			if !slices.Equal(forth[i].Lines, back[i].Lines) {
+			if storyOf(forth[i]) != storyOf(back[i]) {
 				t.Errorf("%s shows %q and then %q", demo.Steps[i].Name, forth[i].Lines, back[i].Lines)
 			}
 		}
