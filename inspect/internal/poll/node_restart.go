@@ -64,7 +64,7 @@ func (in *inspection) compareAfterFailover(m *member) {
 		return
 	}
 	m.failedOver = m.facts.Replaced
-	if len(in.known) > maxKeysEachPoll { // too many: mark only the visible keys; the rotation reads the rest
+	if in.scheduler.exceedsOnePoll() { // too many: mark only the visible keys; the rotation reads the rest
 		in.onScreen(in.mark)
 		return
 	}

@@ -23,6 +23,8 @@ type scheduler interface {
 	// defers reports whether m's next job is full, given that it already has this many keys. [inspection.confirm],
 	// which asks the other nodes for a key that one node has found, then leaves further keys for a later job.
 	defers(m *member, keys int) bool
+	// exceedsOnePoll reports whether more keys are known than a poll reads from one server.
+	exceedsOnePoll() bool
 
 	// sampled is called when a voter's sample of a key has replaced the previous one.
 	sampled(k *knownKey, from *member, voter int, before evidence.Sample)
@@ -65,6 +67,7 @@ func (e fullScheduler) finish(p *draft) {
 }
 
 func (fullScheduler) defers(*member, int) bool                         { return false }
+func (fullScheduler) exceedsOnePoll() bool                             { return false }
 func (fullScheduler) idle(context.Context)                             {}
 func (fullScheduler) sampled(*knownKey, *member, int, evidence.Sample) {}
 func (fullScheduler) reported(*member, *store.Report)                  {}

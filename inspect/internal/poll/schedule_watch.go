@@ -62,6 +62,8 @@ func newWatchScheduler(in *inspection) *watchScheduler {
 	return &watchScheduler{fullScheduler: fullScheduler{in}, polls: 1, companionPolls: 1}
 }
 
+func (t *watchScheduler) exceedsOnePoll() bool { return len(t.known) > maxKeysEachPoll }
+
 func (t *watchScheduler) next(now time.Time) []job {
 	interval := t.inspector.currentInterval()
 	shards := 1

@@ -23,7 +23,7 @@ const shortestSleep = 5 * time.Second
 func (in *inspection) readBeforeSleep(k *knownKey, ballots judge.Ballots, now time.Time) (read time.Time, hasSlept bool) {
 	// Among very many locks, a sleep is ignored. Each key that keeps its verdict moves to the front of the rotation,
 	// and with all keys there, the keys that have really changed would be read late.
-	isReadInEachPoll := in.purpose == forWatch && len(in.known) <= maxKeysEachPoll
+	isReadInEachPoll := in.purpose == forWatch && !in.scheduler.exceedsOnePoll()
 	if !isReadInEachPoll || k.lock == nil {
 		return time.Time{}, false
 	}
