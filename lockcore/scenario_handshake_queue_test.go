@@ -86,6 +86,24 @@ func startingServerGetsAHandshakeEachSecond(s *scene) bool {
 	return h.newHandshakes() > 1
 }
 
+// A renewal finds the pool's connection from before the restart closed, at each point of the server's queue. go-redis
+// cannot see that beforehand on Windows, or on a connection without a socket.
+func oldConnectionEndsTheWait(s *scene) bool {
+	for at := 200 * time.Millisecond; at < 4*time.Second; at += 900 * time.Millisecond {
+		h := s.holdOverTLS(30 * time.Second)
+		s.refuseFor(h, time.Second, tlstest.Conduct{BeforeTLS: 6 * time.Second})
+		time.AfterFunc(at, func() { _ = h.lock.Extend(background) })
+		time.Sleep(5900 * time.Millisecond)
+		handshakes := h.newHandshakes()
+		h.close()
+		if handshakes > 1 {
+			return true
+		}
+		time.Sleep(time.Minute)
+	}
+	return false
+}
+
 func probeDelaysADistantHolder(s *scene) bool {
 	const roundTrip = 150 * time.Millisecond
 	silence := tlstest.Conduct{BeforeTLS: tlstest.Never, RoundTrip: roundTrip}

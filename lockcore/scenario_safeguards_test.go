@@ -91,6 +91,7 @@ var safeguards = map[string]struct {
 	"endless hurry":         {single: true, play: endedLockKeepsTheHurry},
 
 	"refusal is silent":         {single: true, play: startingServerGetsAHandshakeEachSecond},
+	"old connection":            {single: true, play: oldConnectionEndsTheWait},
 	"distant refusal":           {single: true, play: probeDelaysADistantHolder},
 	"slow probe ignored":        {single: true, play: slowServerHidesALostHandshake},
 	"queue end ignored":         {single: true, play: lateProbesRefillTheQueue},

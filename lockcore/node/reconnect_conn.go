@@ -70,7 +70,7 @@ func (d *tlsDialer) takeSpare() *setup {
 			case isOpenAndQuiet(s.conn):
 				return s
 			default:
-				d.recordFailure(io.EOF)
+				d.recordFailure(s, io.EOF)
 			}
 			_ = s.raw.Close()
 		default:
@@ -143,7 +143,7 @@ func (c *dialedConn) Read(b []byte) (int, error) {
 	case errors.Is(err, os.ErrDeadlineExceeded): // Close tells the dialer, unless a later Read gets the reply
 		c.state.CompareAndSwap(connAwaitsReply, connOverdue)
 	case err != nil && c.state.Load() != connClosed:
-		c.dialer.recordFailure(err)
+		c.dialer.recordFailure(c.setup, err)
 	}
 	return n, err
 }
@@ -159,7 +159,7 @@ func (c *dialedConn) Close() error {
 	case c.replies.Load() < longestLogin:
 		c.dialer.recordWaste()
 	default:
-		c.dialer.recordFailure(os.ErrDeadlineExceeded)
+		c.dialer.recordFailure(c.setup, os.ErrDeadlineExceeded)
 	}
 	return c.Conn.Close()
 }

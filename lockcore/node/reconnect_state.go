@@ -224,11 +224,15 @@ func (d *tlsDialer) recordFailedDial(err error) {
 	d.wakeDials()
 }
 
-// recordFailure records that a read has failed with err.
-func (d *tlsDialer) recordFailure(err error) {
+// recordFailure records that a read on the connection of s has failed with err. If a dial has been refused since s was
+// accepted, the failure is only a late sign of that outage, and says nothing about the server that has started since.
+func (d *tlsDialer) recordFailure(s *setup, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.fail(err)
+	isFromEarlierServer := d.followsRefusal() && s.accepted.Before(d.refusedAt)
+	if !isFromEarlierServer {
+		d.fail(err)
+	}
 }
 
 // recordWaste is called when a new connection was closed after a timeout, probably still in its login, so that its TLS
