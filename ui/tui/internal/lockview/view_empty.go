@@ -295,10 +295,9 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 		return fn.OnlyIf(words.Remedy(t, n) != "", "Rejected: "+words.Remedy(t, n)+".")
 	case n.RepliesLate:
 		return "The server is slow or hung. To wait longer for its replies, start dlock with --timeout 5s."
-	// This certificate error contains "name", so it must be matched before the next case takes it for a DNS error.
 	case has("server name"):
 		return "TLS: the certificate is for another hostname. Connect by that name, or set it with --sni."
-	case has("no such host", "name", "lookup", "resolve"):
+	case has("no such host", "host name not found", "resolv", "name resolution", "server misbehaving"):
 		return "DNS: check that the hostname is correct and resolves on this machine."
 	case has("refused"):
 		return "Connection refused: check that the server is running on that port."

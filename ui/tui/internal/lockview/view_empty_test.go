@@ -19,6 +19,21 @@ func TestAdviceNamesTheStageThatFailed(t *testing.T) {
 	}
 }
 
+func TestOnlyAnUnknownHostGetsAdviceOnDNS(t *testing.T) {
+	for failure, want := range map[string]bool{
+		"dial: host name not found":                                      true,
+		"ssh: Could not resolve hostname bastion":                        true,
+		"password: the command failed: unknown username":                 false,
+		"sentinel lookup: no sentinel monitors a primary with this name": false,
+		"sentinel lookup: dial: connection refused":                      false,
+	} {
+		got := stageAdvice(inspect.Target{}, &inspect.NodeStatus{State: inspect.NodeDown, Error: failure})
+		if strings.Contains(string(got), "DNS") != want {
+			t.Errorf("%s: %s", failure, got)
+		}
+	}
+}
+
 func TestASlowServerIsNotBlamedOnAFirewall(t *testing.T) {
 	for reason, want := range map[string]string{
 		"HELLO: timed out": "--timeout", "timed out": "--timeout", "connect: connection timeout": "firewall", "no route to host": "firewall",
