@@ -57,6 +57,7 @@ type pipeline struct {
 
 	calls   []*call
 	batches []*scriptBatch
+	client  redis.UniversalClient
 	pipe    redis.Pipeliner // nil until first needed: a single command is sent without it
 	limit   limit
 }
@@ -325,6 +326,7 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 		return
 	}
 
+	p.chooseClient(pl)
 	pl.batches = p.groupCalls(fresh, pl.batches)
 	for _, b := range pl.batches {
 		p.prepare(ctx, b, false)
@@ -434,7 +436,7 @@ func (p *pipeliner) execOnce(ctx context.Context, pl *pipeline, batches []*scrip
 // execPlain is a round trip without a check-in.
 func (p *pipeliner) execPlain(ctx context.Context, pl *pipeline, batches []*scriptBatch) {
 	if len(batches) == 1 {
-		_ = p.client.Process(ctx, batches[0].cmd)
+		_ = pl.client.Process(ctx, batches[0].cmd)
 		return
 	}
 	p.execPipe(ctx, pl, batches)
@@ -442,7 +444,7 @@ func (p *pipeliner) execPlain(ctx context.Context, pl *pipeline, batches []*scri
 
 func (p *pipeliner) pipeOf(pl *pipeline) redis.Pipeliner {
 	if pl.pipe == nil {
-		pl.pipe = p.client.Pipeline()
+		pl.pipe = pl.client.Pipeline()
 	}
 	return pl.pipe
 }

@@ -31,6 +31,18 @@ func (p *pipeliner) connect(ctx context.Context, start time.Time) (context.Conte
 	return ctx, nil
 }
 
+// chooseClient lets pl keep its connection if a busy TLS server replies late.
+func (p *pipeliner) chooseClient(pl *pipeline) {
+	client := p.client
+	if p.isInDoubt() {
+		client = node.DriverOf(p.node).SparingClient()
+	}
+	if pl.client != client {
+		pl.client = client
+		pl.pipe = nil
+	}
+}
+
 // mustSpareServer reports whether only one pipeline may be in flight, since each further one would cost a TLS server
 // in trouble a handshake. p.mu must be held.
 func (p *pipeliner) mustSpareServer() bool {

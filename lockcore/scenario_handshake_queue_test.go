@@ -35,8 +35,9 @@ func (s *scene) holdOnABusyServer() *tlsHolder {
 }
 
 // holdWithoutWatch holds a lock whose Locker has only its pool.
-func (s *scene) holdWithoutWatch() *tlsHolder {
-	h := s.holdOverTLS(30 * time.Second)
+func (s *scene) holdWithoutWatch() *tlsHolder { return s.dropWatch(s.holdOverTLS(30 * time.Second)) }
+
+func (s *scene) dropWatch(h *tlsHolder) *tlsHolder {
 	s.is("the release", h.lock.Release(background), nil)
 	_ = h.locker.Close()
 
@@ -86,14 +87,20 @@ func startingServerGetsAHandshakeEachSecond(s *scene) bool {
 	return h.newHandshakes() > 1
 }
 
-// A renewal finds the pool's connection from before the restart closed, at each point of the server's queue. go-redis
-// cannot see that beforehand on Windows, or on a connection without a socket.
+// A read finds a connection from before the restart closed, at each point of the server's queue. So does a renewal
+// where go-redis cannot check the socket beforehand, as on Windows.
 func oldConnectionEndsTheWait(s *scene) bool {
 	for at := 200 * time.Millisecond; at < 4*time.Second; at += 900 * time.Millisecond {
 		h := s.holdOverTLS(30 * time.Second)
+		old := h.dial(time.Second)
+		time.Sleep(time.Millisecond) // until the proxy has connected it to the server
+		h.before = len(h.Handshakes())
 		s.refuseFor(h, time.Second, tlstest.Conduct{BeforeTLS: 6 * time.Second})
-		time.AfterFunc(at, func() { _ = h.lock.Extend(background) })
-		time.Sleep(5900 * time.Millisecond)
+		time.Sleep(at)
+		_ = old.SetDeadline(time.Now().Add(time.Millisecond))
+		_, _ = old.Read(make([]byte, 1))
+		_ = old.Close()
+		time.Sleep(5900*time.Millisecond - at)
 		handshakes := h.newHandshakes()
 		h.close()
 		if handshakes > 1 {

@@ -37,11 +37,16 @@ func (s *scene) holdFrom(roundTrip time.Duration, url string, version uint16, tt
 	h := &tlsHolder{Proxy: tlstest.New(s.t, s.newClient().links[0].connect)}
 	h.Set(tlstest.Conduct{RoundTrip: roundTrip})
 	h.Client.MaxVersion = version
+	return s.holdWith(h, url, node.Options{Dialer: h.Dial}, ttl)
+}
+
+func (s *scene) holdWith(h *tlsHolder, url string, o node.Options, ttl time.Duration) *tlsHolder {
 	h.Client.InsecureSkipVerify = true // the URL may have any name
+	o.TLSConfig = h.Client
+	o.Timeout = time.Second
+	o.DialTimeout = time.Second
 	var err error
-	h.node, err = node.Open(url, node.Options{
-		Timeout: time.Second, DialTimeout: time.Second, Dialer: h.Dial, TLSConfig: h.Client,
-	})
+	h.node, err = node.Open(url, o)
 	s.is("the node", err, nil)
 	h.locker, err = lockcore.New([]*node.Node{h.node}, s.plan.mutation, lockcore.WithTTL(ttl), lockcore.WithNodeTimeout(2*time.Second))
 	s.is("the Locker", err, nil)

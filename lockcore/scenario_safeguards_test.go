@@ -118,6 +118,15 @@ var safeguards = map[string]struct {
 	"no pause":                  {single: true, play: eachTimeoutCostsAHandshake},
 	"no replacement":            {single: true, play: wastedConnectionLeavesNoSpare},
 
+	"brief patience":   {single: true, play: secondQueueCostsAHandshake},
+	"outwaited lease":  {single: true, play: ignoredProbesStopAHolder},
+	"slow first probe": {single: true, play: slowSuccessorHidesALostWatch},
+	"unreplaced watch": {single: true, play: watchEndsBeforeItsReplacement},
+	"impatient script": {single: true, play: lateScriptCostsItsConnection},
+	"late script":      {single: true, play: timedOutRequestIsSentLater},
+	"blocked pool":     {single: true, play: lostScriptBlocksThePool},
+	"former primary":   {single: true, play: watchAwaitsTheFormerPrimary},
+
 	"unsubscribed sharer":        {single: true, play: sharedLockLacksItsSubscription},
 	"eager subscription":         {single: true, play: holderSubscribesAgain},
 	"unsubscribed waiter":        {single: true, play: waiterLacksItsSubscription},

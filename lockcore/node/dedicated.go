@@ -31,6 +31,8 @@ type DedicatedConn struct {
 	broken      chan struct{}
 	invalidated chan struct{}
 
+	dial func(context.Context) (net.Conn, error) // how the connection was made
+
 	dialer         *tlsDialer  // nil without TLS, and for a borrowed node
 	endReservation func()      // stops other dials from waiting for this connection; see [Driver.reserveDial]
 	first          *redis.Cmd  // the command of DedicatedOptions.First if it was sent with the login, or nil
@@ -79,7 +81,10 @@ func (d *Driver) OpenDedicatedConn(ctx context.Context, o DedicatedOptions) (*De
 		return nil, redis.ErrClosed
 	}
 	endReservation := d.reserveDial()
-	conn, err := dialOverlapping(context.WithValue(ctx, dedicatedKey{}, true), n, o.Login, o.IsUrgent)
+	dial := func(ctx context.Context) (net.Conn, error) {
+		return dialOverlapping(context.WithValue(ctx, dedicatedKey{}, true), n, o.Login, o.IsUrgent)
+	}
+	conn, err := dial(ctx)
 	if err != nil {
 		endReservation()
 		return nil, err
@@ -108,7 +113,7 @@ func (d *Driver) OpenDedicatedConn(ctx context.Context, o DedicatedOptions) (*De
 
 	t := &DedicatedConn{
 		node: n, m: m, timeout: o.Timeout, lacksName: !n.borrowed && !n.nameless.Load(),
-		dialer: dialer, endReservation: endReservation, first: first,
+		dial: dial, dialer: dialer, endReservation: endReservation, first: first,
 		broken: make(chan struct{}), invalidated: make(chan struct{}, 1), calling: make(chan struct{}, 1),
 	}
 	go t.read()
@@ -255,9 +260,9 @@ func (t *DedicatedConn) call(commands ...[]string) ([]dedicatedReply, error) {
 	t.mu.Unlock()
 
 	asked := time.Now()
-	returned := make(chan struct{})
-	defer close(returned)
-	limit := time.AfterFunc(t.timeout, func() { t.closeIfLost(asked, returned) })
+	running, end := context.WithCancel(context.Background())
+	defer end()
+	limit := time.AfterFunc(t.timeout, func() { t.closeIfLost(running, asked) })
 	defer limit.Stop()
 	if err := t.m.write(commands); err != nil {
 		_ = t.m.conn.Close()
@@ -273,19 +278,6 @@ func (t *DedicatedConn) call(commands ...[]string) ([]dedicatedReply, error) {
 		}
 	}
 	return replies, nil
-}
-
-// closeIfLost is called when a request that was sent at the time asked has timed out. It closes the connection. If a
-// TLS server is busy, it waits some more first, and keeps the connection if the request returns in that time.
-func (t *DedicatedConn) closeIfLost(asked time.Time, returned <-chan struct{}) {
-	for t.dialer.keepsWaiting(asked) {
-		select {
-		case <-returned:
-			return
-		case <-time.After(dialEvery):
-		}
-	}
-	_ = t.m.conn.Close()
 }
 
 // Info returns the sections "server" and "replication" of INFO, or "" if the server rejects INFO. It fails only if the

@@ -1,11 +1,13 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -20,7 +22,8 @@ import (
 //   - After a TLS connection has failed, only one setup runs at a time. If that setup gets no reply, a holder begins
 //     another after 1 s, and other programs after 3 s (reconnect_state.go).
 //   - If the server may just have a queue of handshakes, a holder sends a probe instead of that second setup. It begins
-//     the setup once the probe shows that the first connection is lost (reconnect_probe.go).
+//     the setup once the probe shows that the first connection is lost (reconnect_probe.go), or after half of its TTL.
+//     If the server has been slow, the same holds for a connection whose reply is late, and that stays open meanwhile.
 //   - After a TLS connection has failed, the watch connects before the pool. If the server was slow to reply, the
 //     watch's connection carries the pool's requests for up to a minute (reconnect_standin.go).
 
@@ -44,7 +47,19 @@ type handshakes struct {
 // again after only a second.
 func (n *Node) AddLeases(count int64) { n.leases.Add(count) }
 
+// RecordTTL tells the node the TTL of a lease that depends on it. The node waits for a busy TLS server for at most half
+// of the shortest TTL so far before it dials again, but for at least 3 s.
+func (n *Node) RecordTTL(ttl time.Duration) {
+	shortest := n.shortestTTL.Load()
+	for (shortest == 0 || int64(ttl) < shortest) && !n.shortestTTL.CompareAndSwap(shortest, int64(ttl)) {
+		shortest = n.shortestTTL.Load()
+	}
+}
+
 func (n *Node) hasLeases() bool { return n.leases.Load() > 0 || n.whole != nil && n.whole.hasLeases() }
+
+// leaseTTL is the shortest TTL that [Node.RecordTTL] has got, or 0.
+func (n *Node) leaseTTL() time.Duration { return time.Duration(cmp.Or(n.whole, n).shortestTTL.Load()) }
 
 // mainDialer is nil before the first dial, without TLS, and for a cluster.
 func (n *Node) mainDialer() *tlsDialer { return n.handshakes.main.Load() }

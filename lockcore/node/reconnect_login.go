@@ -12,19 +12,38 @@ import (
 
 // go-redis logs a new connection in as part of the first request, and closes the connection if that request times out.
 // On a busy or distant TLS server, every request could time out during the login. So a PING with a long timeout is sent
-// in the background first, and leaves a logged-in connection in the pool.
+// in the background first, and leaves a logged-in connection in the pool. No PING is needed while a request that has
+// timed out still has its connection (reconnect_latereply.go).
 
-// backgroundLogin is a PING in the background that makes the pool connect and log in.
-type backgroundLogin struct {
-	began time.Time
-	done  chan struct{}
-	err   error
+// backgroundRequest is a request on the pool that goes on when its caller has timed out, and so keeps its connection.
+type backgroundRequest struct {
+	began   time.Time
+	timeout time.Duration
+	done    chan struct{}
+	err     error
 }
 
-// sharedLogin lets concurrent requests wait for the same [backgroundLogin], instead of each opening a connection.
-type sharedLogin struct {
+// sharedRequest lets concurrent requests wait for the same [backgroundRequest], instead of each opening a connection.
+type sharedRequest struct {
 	mu      sync.Mutex
-	pending *backgroundLogin // the latest, or nil
+	pending *backgroundRequest // the latest, or nil
+}
+
+// begin runs send in the background, as the pending request. The caller holds s.mu.
+func (s *sharedRequest) begin(timeout time.Duration, send func() error) *backgroundRequest {
+	r := &backgroundRequest{began: time.Now(), timeout: timeout, done: make(chan struct{})}
+	s.pending = r
+	go func() {
+		defer close(r.done)
+		r.err = send()
+
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.pending == r {
+			s.pending = nil
+		}
+	}()
+	return r
 }
 
 // IsInDoubt reports whether the node has yet to recover from a TLS connection that failed or was slow. It has recovered
@@ -39,55 +58,51 @@ func (n *Node) IsBusy() bool { return n.mainDialer().currentState() == serverBus
 // AwaitLogin returns when the pool has a connection that replies, or when ctx ends. If ctx ends first, the login goes
 // on, and the next caller gets its connection. Only a PING stays pending, and never the caller's own request: a renewal
 // that reached the server late could shorten a TTL that has been extended since.
+// AwaitLogin does nothing without TLS, for a cluster, and for a node of [FromClient].
 func (d *Driver) AwaitLogin(ctx context.Context) error {
-	login := d.joinLogin()
-	select {
-	case <-login.done:
-		return login.err
-	case <-ctx.Done():
-		return &StageError{Hello, ctx.Err()}
+	if d.node.mainDialer() == nil {
+		return nil
+	}
+	for login := d.joinLogin(); ; {
+		select {
+		case <-login.done:
+			// An error reply shows that the connection works. If the error matters, the caller's request gets it too.
+			if _, isReply := errors.AsType[redis.Error](login.err); isReply {
+				return nil
+			}
+			return login.err
+		case <-time.After(dialEvery):
+			if !d.awaits(login) {
+				login = d.joinLogin()
+			}
+		case <-ctx.Done():
+			return &StageError{Hello, ctx.Err()}
+		}
 	}
 }
 
-// joinLogin returns the running background login. It begins a new one if none is running, or if the running one has
-// taken longer than the timeouts of a dial and a command together. A busy TLS server gets longer.
-func (d *Driver) joinLogin() *backgroundLogin {
-	d.login.mu.Lock()
-	defer d.login.mu.Unlock()
-	if login := d.login.pending; login != nil {
-		isOverdue := time.Since(login.began) > d.node.timeout+d.node.options.DialTimeout
-		if !isOverdue || d.node.mainDialer().keepsWaiting(login.began) {
-			return login
-		}
+// joinLogin returns the pending background request. It sends a PING with a long timeout instead if none is pending, or
+// if the pending one is no longer awaited.
+func (d *Driver) joinLogin() *backgroundRequest {
+	d.background.mu.Lock()
+	defer d.background.mu.Unlock()
+	if r := d.background.pending; r != nil && d.awaits(r) {
+		return r
 	}
-
-	login := &backgroundLogin{began: time.Now(), done: make(chan struct{})}
-	d.login.pending = login
-	go func() {
-		defer close(login.done)
-		login.err = d.pingPatiently()
-
-		d.login.mu.Lock()
-		defer d.login.mu.Unlock()
-		if d.login.pending == login {
-			d.login.pending = nil
-		}
-	}()
-	return login
+	return d.background.begin(d.node.timeout+d.node.options.DialTimeout, func() error {
+		return d.patientClient().Ping(d.node.life).Err()
+	})
 }
 
-// pingPatiently sends a PING with a long timeout. An error reply counts as success: it shows that the connection works,
-// and if the error matters, the caller's request will get it too.
-func (d *Driver) pingPatiently() error {
-	client, isOneServer := d.client.(*redis.Client)
-	if !isOneServer {
-		return nil
-	}
-	err := client.WithTimeout(setupLimit).Ping(d.node.life).Err()
-	if _, isReply := errors.AsType[redis.Error](err); isReply {
-		return nil
-	}
-	return err
+// awaits reports whether r is still worth waiting for. A busy TLS server gets longer than the timeout of r.
+func (d *Driver) awaits(r *backgroundRequest) bool {
+	return time.Since(r.began) <= r.timeout || d.node.mainDialer().keepsWaiting(r.began)
+}
+
+// patientClient shares the pool and the hooks of the node's client. The node must have a main dialer, so that it is no
+// cluster.
+func (d *Driver) patientClient() *redis.Client {
+	return d.client.(*redis.Client).WithTimeout(setupLimit)
 }
 
 // connectPoolFirst is [tlsDialer.connect], but a [Yielding] dial of a holder can first offer its connection to the pool

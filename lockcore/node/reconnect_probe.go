@@ -100,12 +100,12 @@ func (d *tlsDialer) awaitEndOfQueue(took time.Duration) {
 	}
 }
 
-// confirmIdle reports whether a server that was busy now replies quickly to two probes. first is how long the first
-// probe took. One quick reply proves little: while Redis accepts a flood of new connections, it replies to those and
-// serves no older ones. So the second probe delays its ClientHello until Redis has accepted the connection, and is then
-// served like an older connection.
+// confirmIdle reports whether a server that was busy has worked off its queue. first is how long the first probe
+// took. One reply proves little: while Redis accepts a flood of new connections, it replies to those and serves no
+// older ones. So the second probe delays its ClientHello until Redis has accepted the connection, and is then served
+// like an older connection.
 func (d *tlsDialer) confirmIdle(c connector, first time.Duration) bool {
-	if first > probeLimit {
+	if first > urgentHold {
 		return false
 	}
 	second, hasReply := d.sendProbe(c, max(acceptTime, 2*first))

@@ -12,8 +12,8 @@ import (
 const (
 	// urgentHold and calmHold say how long the dialer waits for the server to reply to a setup before it begins another
 	// setup. A holder waits for urgentHold, unless the server may have a queue of handshakes. Otherwise the wait is
-	// calmHold times the number of pending setups. Waiting until the setup times out would take too long, since a proxy
-	// may accept a connection and never reply.
+	// at least calmHold times the number of pending setups. Waiting until the setup times out would take too long, since
+	// a proxy may accept a connection and never reply.
 	urgentHold = time.Second
 	calmHold   = 3 * time.Second
 	// After a timeout, the dialer pauses before the next setup. The pause doubles with each timeout, from the first of
@@ -43,7 +43,7 @@ const (
 	// without a reply may be waiting behind all the other clients of a server that has just started.
 	serverStarting
 	// serverBusy lasts for queueTime after a step of a setup has taken more than a second. A setup without a reply may
-	// be waiting in the server's queue. Dedicated connections also stay open past the timeout of a reply.
+	// be waiting in the server's queue. A Locker's connections also stay open past the timeout of a reply.
 	serverBusy
 )
 
@@ -264,6 +264,8 @@ func (d *tlsDialer) state() dialerState {
 	switch {
 	case !d.hasFailed:
 		return serverHealthy
+	case d.life.Err() != nil: // as after a failover, when nobody should wait for the former primary
+		return serverHealthy
 	case time.Now().Before(d.busyUntil):
 		return serverBusy
 	case d.followsRefusal():
@@ -317,11 +319,13 @@ func (d *tlsDialer) held(since time.Time, count int) time.Duration {
 	if d.node.hasLeases() && !d.state().mayHaveQueue() {
 		return time.Until(since.Add(urgentHold))
 	}
-	held := time.Until(since.Add(calmHold * time.Duration(count)))
-	if d.followsRefusal() {
-		held = max(held, time.Until(d.refusedAt.Add(queueTime)))
+	hold := calmHold * time.Duration(count)
+	if d.node.hasLeases() {
+		// A holder can wait longer, since its probes show a lost connection. In case a proxy holds those back, it keeps
+		// half of the TTL for a new connection.
+		hold = max(hold, d.node.leaseTTL()/2)
 	}
-	return held
+	return time.Until(since.Add(hold))
 }
 
 // fail records a failure. An error other than a timeout may mean that the server has restarted. fail then stops

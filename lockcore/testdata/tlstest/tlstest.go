@@ -35,6 +35,8 @@ type Conduct struct {
 	RoundTrip              time.Duration
 	// RoutesBy, unless empty, is a server name. A connection that does not begin with it is closed after 5 s.
 	RoutesBy string
+	// IgnoresProbes keeps a connection open and silent if its handshake fails.
+	IgnoresProbes bool
 }
 
 // Proxy has a certificate for 127.0.0.1. It is safe for concurrent use.
@@ -178,6 +180,9 @@ func (p *Proxy) serve(life context.Context, raw net.Conn, c Conduct) {
 		defer r.awaitRoute()
 		raw, config.GetConfigForClient = r, r.routeBy(c.RoutesBy)
 	}
+	if c.IgnoresProbes {
+		raw = alertless{raw, life}
+	}
 	conn := tls.Server(raw, config)
 	if conn.Handshake() != nil || !sleep(life, c.BeforeLogin) {
 		return
@@ -192,6 +197,20 @@ func (p *Proxy) serve(life context.Context, raw net.Conn, c Conduct) {
 		_ = raw.Close()
 	}()
 	_, _ = io.Copy(backend, conn)
+}
+
+// alertless holds back a TLS alert until the client has closed the connection.
+type alertless struct {
+	net.Conn
+	life context.Context
+}
+
+func (c alertless) Write(b []byte) (int, error) {
+	const alertRecord = 21
+	if b[0] == alertRecord {
+		<-c.life.Done()
+	}
+	return c.Conn.Write(b)
 }
 
 // router stays silent on a connection whose ClientHello has not named the server, as HAProxy's inspect-delay does.
