@@ -64,6 +64,16 @@ func ignoredProbesStopAHolder(s *scene) bool {
 	return !h.lock.Valid()
 }
 
+// The connections are lost in silence, and the server is too slow for a probe to show that.
+func slowProbesStopAHolder(s *scene) bool {
+	h := s.connectLate(s.holdOverTLS(lockcore.DefaultTTL))
+	defer h.close()
+	h.Set(tlstest.Conduct{BeforeTLS: 2 * time.Second})
+	h.Stall(tlstest.Never)
+	time.Sleep(2 * lockcore.DefaultTTL)
+	return !h.lock.Valid()
+}
+
 // The server dies in silence, and its successor is too slow for a quick reply to the first probe.
 func slowSuccessorHidesALostWatch(s *scene) bool {
 	h := s.holdOnABusyServer()
@@ -81,6 +91,22 @@ func watchEndsBeforeItsReplacement(s *scene) bool {
 	h.Set(tlstest.Conduct{BeforeLogin: tlstest.Never})
 	h.Stall(5 * time.Second)
 	return h.timeToRenew() > 6*time.Second
+}
+
+// The program's own requests wait for a connection while the watch replaces a lost one.
+func poolTakesTheWatchsReplacement(s *scene) bool {
+	h := s.holdOnABusyServer()
+	defer h.close()
+	h.Set(tlstest.Conduct{BeforeTLS: 500 * time.Millisecond})
+	h.Stall(tlstest.Never)
+	before := h.newHandshakes()
+	for h.newHandshakes() == before && h.lock.Valid() {
+		time.Sleep(10 * time.Millisecond)
+	}
+	h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
+	_ = h.node.Ping(background)
+	time.Sleep(time.Second)
+	return h.node.Client().PoolStats().IdleConns > 0
 }
 
 func lateScriptCostsItsConnection(s *scene) bool {
@@ -146,8 +172,8 @@ func (s *scene) openBehindSentinel(port *atomic.Int64) (*node.Node, *tlstest.Pro
 	return n, first
 }
 
-// The busy primary hangs, and the sentinel names another. The requests are made one by one, since fake time stands
-// still while they wait for go-redis's mutex on the sentinel.
+// The busy primary hangs, and the sentinel names another. No lock is renewed, since fake time stands still while
+// concurrent dials wait for go-redis's mutex on the sentinel.
 func watchAwaitsTheFormerPrimary(s *scene) bool {
 	var port atomic.Int64
 	port.Store(1)
@@ -173,7 +199,6 @@ func watchAwaitsTheFormerPrimary(s *scene) bool {
 	primary.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
 	primary.Stall(tlstest.Never)
 	port.Store(2)
-	s.is("the new primary", n.Ping(background), nil)
 	began := time.Now()
 	_, _ = watch.Info()
 	return time.Since(began) > 2*time.Second

@@ -87,7 +87,7 @@ func startingServerGetsAHandshakeEachSecond(s *scene) bool {
 	return h.newHandshakes() > 1
 }
 
-// A read finds a connection from before the restart closed, at each point of the server's queue. So does a renewal
+// A request finds a connection from before the restart closed, at each point of the server's queue. So does a renewal
 // where go-redis cannot check the socket beforehand, as on Windows.
 func oldConnectionEndsTheWait(s *scene) bool {
 	for at := 200 * time.Millisecond; at < 4*time.Second; at += 900 * time.Millisecond {
@@ -98,6 +98,7 @@ func oldConnectionEndsTheWait(s *scene) bool {
 		s.refuseFor(h, time.Second, tlstest.Conduct{BeforeTLS: 6 * time.Second})
 		time.Sleep(at)
 		_ = old.SetDeadline(time.Now().Add(time.Millisecond))
+		_, _ = fmt.Fprint(old, "PING\r\n")
 		_, _ = old.Read(make([]byte, 1))
 		_ = old.Close()
 		time.Sleep(5900*time.Millisecond - at)
@@ -109,6 +110,17 @@ func oldConnectionEndsTheWait(s *scene) bool {
 		time.Sleep(time.Minute)
 	}
 	return false
+}
+
+// A proxy refuses one dial while it reloads, and keeps its connections. Then the server restarts empty.
+func earlierRefusalHidesARestart(s *scene) bool {
+	h := s.holdOverTLS(30 * time.Second)
+	defer h.close()
+	h.Set(tlstest.Conduct{Refuses: true})
+	h.dial(time.Second)
+	time.Sleep(2 * time.Second)
+	time.AfterFunc(500*time.Millisecond, func() { h.Set(tlstest.Conduct{IgnoresProbes: true}) })
+	return s.timeToCheckIn(h, tlstest.Conduct{BeforeTLS: tlstest.Never}) > 2*time.Second
 }
 
 func probeDelaysADistantHolder(s *scene) bool {

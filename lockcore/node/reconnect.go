@@ -22,8 +22,8 @@ import (
 //   - After a TLS connection has failed, only one setup runs at a time. If that setup gets no reply, a holder begins
 //     another after 1 s, and other programs after 3 s (reconnect_state.go).
 //   - If the server may just have a queue of handshakes, a holder sends a probe instead of that second setup. It begins
-//     the setup once the probe shows that the first connection is lost (reconnect_probe.go), or after half of its TTL.
-//     If the server has been slow, the same holds for a connection whose reply is late, and that stays open meanwhile.
+//     the setup once the probe shows that the first connection is lost (reconnect_probe.go), or before its lease runs
+//     short. On a slow server, the same holds for a connection whose reply is late (reconnect_latereply.go).
 //   - After a TLS connection has failed, the watch connects before the pool. If the server was slow to reply, the
 //     watch's connection carries the pool's requests for up to a minute (reconnect_standin.go).
 
@@ -47,8 +47,8 @@ type handshakes struct {
 // again after only a second.
 func (n *Node) AddLeases(count int64) { n.leases.Add(count) }
 
-// RecordTTL tells the node the TTL of a lease that depends on it. The node waits for a busy TLS server for at most half
-// of the shortest TTL so far before it dials again, but for at least 3 s.
+// RecordTTL tells the node the TTL of a lease that depends on it. The shortest TTL so far limits how long the node
+// waits for a busy TLS server before it dials again.
 func (n *Node) RecordTTL(ttl time.Duration) {
 	shortest := n.shortestTTL.Load()
 	for (shortest == 0 || int64(ttl) < shortest) && !n.shortestTTL.CompareAndSwap(shortest, int64(ttl)) {
@@ -88,17 +88,33 @@ func (n *Node) dialerTo(addr string) *tlsDialer {
 // the primary and for the sentinels, and this value lets the function tell them apart.
 const primaryNetwork = "tcp to the primary"
 
+// lookupNetwork is for a dial that only asks the sentinels for the primary, and does not connect to it.
+const lookupNetwork = "no connection to the primary"
+
 var errSwitched = errors.New("the sentinels have named another primary")
 
 // followingPrimary wraps dial. When the wrapper is asked to dial a primary at a new address, it first aborts the
 // pending TLS handshakes with the previous primary.
 func (n *Node) followingPrimary(dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		if network == primaryNetwork {
+		switch network {
+		case lookupNetwork:
+			n.handshakes.switchPrimary(addr)
+			return nil, errors.ErrUnsupported
+		case primaryNetwork:
 			n.handshakes.switchPrimary(addr)
 			network = "tcp"
 		}
 		return dial(ctx, network, addr)
+	}
+}
+
+// askSentinels ends d if it dials a primary that the sentinels have replaced. A holder that waits for d does not dial,
+// and so would not notice.
+func (d *tlsDialer) askSentinels() {
+	n := d.node
+	if n.topology == Sentinel && d == n.mainDialer() {
+		_, _ = DriverOf(n).client.(*redis.Client).Options().Dialer(n.life, lookupNetwork, "")
 	}
 }
 

@@ -70,7 +70,7 @@ func (d *tlsDialer) takeSpare() *setup {
 			case isOpenAndQuiet(s.conn):
 				return s
 			default:
-				d.recordFailure(s, io.EOF)
+				d.recordFailure(s.accepted, io.EOF)
 			}
 			_ = s.raw.Close()
 		default:
@@ -142,8 +142,11 @@ func (c *dialedConn) Read(b []byte) (int, error) {
 		}
 	case errors.Is(err, os.ErrDeadlineExceeded): // Close tells the dialer, unless a later Read gets the reply
 		c.state.CompareAndSwap(connAwaitsReply, connOverdue)
-	case err != nil && c.state.Load() != connClosed:
-		c.dialer.recordFailure(c.setup, err)
+	case err == nil, c.state.Load() == connClosed:
+	case c.state.Load() == connIdle: // a reader that awaits no reply is always reading, and so sees a failure at once
+		c.dialer.recordFailure(time.Now(), err)
+	default:
+		c.dialer.recordFailure(c.setup.accepted, err)
 	}
 	return n, err
 }
@@ -159,7 +162,7 @@ func (c *dialedConn) Close() error {
 	case c.replies.Load() < longestLogin:
 		c.dialer.recordWaste()
 	default:
-		c.dialer.recordFailure(c.setup, os.ErrDeadlineExceeded)
+		c.dialer.recordFailure(c.setup.accepted, os.ErrDeadlineExceeded)
 	}
 	return c.Conn.Close()
 }

@@ -24,38 +24,51 @@ func (t *DedicatedConn) closeIfLost(running context.Context, asked time.Time) {
 	}
 }
 
-// awaitReplacement waits for as long as the dialer does, and then dials until the server has answered the PING on a new
-// connection. That connection becomes a spare for the caller's next dial.
+// awaitReplacement waits for as long as the dialer does, and then dials for up to 10 s, unless a dial fails with
+// another error than a timeout. The new connection becomes a spare for the caller's next dial.
 func (t *DedicatedConn) awaitReplacement(running context.Context, asked time.Time) {
 	for t.dialer.keepsWaiting(asked) {
-		select {
-		case <-running.Done():
+		if !pauseDialing(running) {
 			return
-		case <-time.After(dialEvery):
 		}
 	}
 
+	endReservation := DriverOf(t.node).reserveDial()
+	defer time.AfterFunc(2*dialEvery, endReservation) // so that the spare outlasts the watch's pause before its dial
 	ctx, cancel := context.WithTimeout(running, t.dialer.limit)
 	defer cancel()
-	for ctx.Err() == nil {
+	for {
 		conn, err := t.dial(ctx)
 		if err == nil {
 			_ = conn.Close()
 		}
-		if Classify(err) != TimedOut {
+		if Classify(err) != TimedOut || !pauseDialing(ctx) {
 			return
 		}
+	}
+}
+
+// pauseDialing sleeps for dialEvery. It returns false if ctx ends first.
+func pauseDialing(ctx context.Context) bool {
+	select {
+	case <-time.After(dialEvery):
+		return true
+	case <-ctx.Done():
+		return false
 	}
 }
 
 // SparingClient returns the node's client. While [Node.IsBusy], it returns one on the same pool whose requests keep
 // their connection when they time out. [Driver.AwaitLogin] waits for their late replies, which are then dropped.
 func (d *Driver) SparingClient() redis.UniversalClient {
-	mayBlockPool := d.node.options.PoolSize == 1 // a lost connection would leave no room for its replacement
-	if !d.node.IsBusy() || mayBlockPool {
+	if !d.node.IsBusy() {
 		return d.client
 	}
 	client := d.patientClient()
+	isPoolFull := int(client.PoolStats().TotalConns) >= client.Options().PoolSize
+	if isPoolFull { // a lost connection would leave no room for its replacement
+		return d.client
+	}
 	client.AddHook(relay(d.sendInBackground))
 	return client
 }

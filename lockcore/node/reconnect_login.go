@@ -56,8 +56,8 @@ func (n *Node) IsInDoubt() bool { return n.mainDialer().currentState() != server
 func (n *Node) IsBusy() bool { return n.mainDialer().currentState() == serverBusy }
 
 // AwaitLogin returns when the pool has a connection that replies, or when ctx ends. If ctx ends first, the login goes
-// on, and the next caller gets its connection. Only a PING stays pending, and never the caller's own request: a renewal
-// that reached the server late could shorten a TTL that has been extended since.
+// on, and the next caller gets its connection. The login ends with a PING, and not with the caller's request: a renewal
+// that was sent late could shorten a TTL that has been extended since.
 // AwaitLogin does nothing without TLS, for a cluster, and for a node of [FromClient].
 func (d *Driver) AwaitLogin(ctx context.Context) error {
 	if d.node.mainDialer() == nil {
@@ -102,7 +102,7 @@ func (d *Driver) awaits(r *backgroundRequest) bool {
 // patientClient shares the pool and the hooks of the node's client. The node must have a main dialer, so that it is no
 // cluster.
 func (d *Driver) patientClient() *redis.Client {
-	return d.client.(*redis.Client).WithTimeout(setupLimit)
+	return d.client.(*redis.Client).WithTimeout(max(setupLimit, d.node.timeout))
 }
 
 // connectPoolFirst is [tlsDialer.connect], but a [Yielding] dial of a holder can first offer its connection to the pool

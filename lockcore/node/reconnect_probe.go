@@ -56,6 +56,7 @@ func (d *tlsDialer) probeIfOverdue(silentSince time.Time) {
 	if isOverdue && d.node.hasLeases() && d.state().mayHaveQueue() {
 		d.probedAt = time.Now()
 		go d.probe(d.latest)
+		go d.askSentinels()
 	}
 }
 

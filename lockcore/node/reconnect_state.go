@@ -224,13 +224,13 @@ func (d *tlsDialer) recordFailedDial(err error) {
 	d.wakeDials()
 }
 
-// recordFailure records that a read on the connection of s has failed with err. If a dial has been refused since s was
-// accepted, the failure is only a late sign of that outage, and says nothing about the server that has started since.
-func (d *tlsDialer) recordFailure(s *setup, err error) {
+// recordFailure records that a connection has failed with err, at some time after earliest. If a dial has been refused
+// since then, the failure may be a late sign of that outage, and says nothing about the server that has started since.
+func (d *tlsDialer) recordFailure(earliest time.Time, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	isFromEarlierServer := d.followsRefusal() && s.accepted.Before(d.refusedAt)
-	if !isFromEarlierServer {
+	mayPrecedeRefusal := d.followsRefusal() && earliest.Before(d.refusedAt)
+	if !mayPrecedeRefusal {
 		d.fail(err)
 	}
 }
@@ -320,12 +320,19 @@ func (d *tlsDialer) held(since time.Time, count int) time.Duration {
 		return time.Until(since.Add(urgentHold))
 	}
 	hold := calmHold * time.Duration(count)
-	if d.node.hasLeases() {
-		// A holder can wait longer, since its probes show a lost connection. In case a proxy holds those back, it keeps
-		// half of the TTL for a new connection.
-		hold = max(hold, d.node.leaseTTL()/2)
+	return time.Until(since.Add(max(hold, d.leaseHold())))
+}
+
+// leaseHold is how long a holder may wait for a server with a queue. Its probes show a lost connection sooner, unless
+// the server is very slow or a proxy holds them back. So the wait leaves the lease time for a new connection.
+func (d *tlsDialer) leaseHold() time.Duration {
+	switch {
+	case d.followsRefusal(): // all clients are in the queue
+		return d.node.leaseTTL() / 2
+	case d.node.hasLeases():
+		return d.node.leaseTTL() / 3
 	}
-	return time.Until(since.Add(hold))
+	return 0
 }
 
 // fail records a failure. An error other than a timeout may mean that the server has restarted. fail then stops
