@@ -93,20 +93,38 @@ func watchEndsBeforeItsReplacement(s *scene) bool {
 	return h.timeToRenew() > 6*time.Second
 }
 
-// The program's own requests wait for a connection while the watch replaces a lost one.
+// openWatch opens a connection as the watch does, but lets it carry no requests of the pool.
+func (s *scene) openWatch(n *node.Node) *node.DedicatedConn {
+	watch, err := node.DriverOf(n).OpenDedicatedConn(background, node.DedicatedOptions{
+		Login:    n.Client().(*redis.Client).Options(),
+		Timeout:  time.Second,
+		IsUrgent: func() bool { return false },
+	})
+	s.is("the watch", err, nil)
+	watch.Settle(false)
+	return watch
+}
+
+// Another dial waits while the watch replaces a lost connection, and for the watch's pause after that.
 func poolTakesTheWatchsReplacement(s *scene) bool {
-	h := s.holdOnABusyServer()
+	const handshake, pause = 500 * time.Millisecond, 100 * time.Millisecond
+	h := s.connectLate(s.holdWithoutWatch())
 	defer h.close()
-	h.Set(tlstest.Conduct{BeforeTLS: 500 * time.Millisecond})
+	watch := s.openWatch(h.node)
+	defer watch.Close()
+
+	h.Set(tlstest.Conduct{BeforeTLS: handshake})
 	h.Stall(tlstest.Never)
-	before := h.newHandshakes()
-	for h.newHandshakes() == before && h.lock.Valid() {
+	go func() { _, _ = watch.Info() }()
+	for before := h.newHandshakes(); h.newHandshakes() == before && h.node.IsBusy(); {
 		time.Sleep(10 * time.Millisecond)
 	}
 	h.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
-	_ = h.node.Ping(background)
-	time.Sleep(time.Second)
-	return h.node.Client().PoolStats().IdleConns > 0
+	conn := h.dial(handshake + pause)
+	if conn != nil {
+		_ = conn.Close()
+	}
+	return conn != nil
 }
 
 func lateScriptCostsItsConnection(s *scene) bool {
@@ -186,14 +204,8 @@ func watchAwaitsTheFormerPrimary(s *scene) bool {
 	n.RecordTTL(30 * time.Second)
 
 	primary.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
-	watch, err := node.DriverOf(n).OpenDedicatedConn(background, node.DedicatedOptions{
-		Login:    n.Client().(*redis.Client).Options(),
-		Timeout:  time.Second,
-		IsUrgent: func() bool { return false },
-	})
-	s.is("the watch", err, nil)
+	watch := s.openWatch(n)
 	defer watch.Close()
-	watch.Settle(false)
 	time.Sleep(2 * time.Second) // until no setup is pending, whose failure would end the wait too
 
 	primary.Set(tlstest.Conduct{BeforeTLS: tlstest.Never})
