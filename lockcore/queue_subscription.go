@@ -80,7 +80,7 @@ func (s subscription) deliveries(ctx context.Context) iter.Seq[delivery] {
 					return
 				}
 			}
-			s.single.awaitNeed(ctx)
+			s.single.awaitNeed(ctx, cmp.Or(o.since, time.Now()))
 		}
 	}
 }

@@ -64,11 +64,11 @@ func ignoredProbesStopAHolder(s *scene) bool {
 	return !h.lock.Valid()
 }
 
-// The connections are lost in silence, and the server is too slow for a probe to show that.
+// The connections are lost in silence, the server stays slow, and no probe gets a reply.
 func slowProbesStopAHolder(s *scene) bool {
 	h := s.connectLate(s.holdOverTLS(lockcore.DefaultTTL))
 	defer h.close()
-	h.Set(tlstest.Conduct{BeforeTLS: 2 * time.Second})
+	h.Set(tlstest.Conduct{BeforeTLS: 2 * time.Second, IgnoresProbes: true})
 	h.Stall(tlstest.Never)
 	time.Sleep(2 * lockcore.DefaultTTL)
 	return !h.lock.Valid()
@@ -82,6 +82,73 @@ func slowSuccessorHidesALostWatch(s *scene) bool {
 	go func() { _ = h.lock.Extend(background) }()
 	time.Sleep(10 * time.Millisecond)
 	return s.timeToCheckIn(h, tlstest.Conduct{BeforeTLS: 400 * time.Millisecond}) > 3*time.Second
+}
+
+func verySlowServerHidesALostScript(s *scene) bool {
+	h := s.connectLate(s.holdWithoutWatch())
+	defer h.close()
+	h.Set(tlstest.Conduct{BeforeTLS: 1500 * time.Millisecond})
+	h.Stall(tlstest.Never)
+	time.Sleep(time.Millisecond)
+	return h.timeToRenew() > 7*time.Second
+}
+
+// The server dies in silence, while the dialer keeps a spare connection to it.
+func deadSpareReplacesTheWatch(s *scene) bool {
+	h := s.connectLate(s.holdWithoutWatch())
+	defer h.close()
+	watch := s.openWatch(h.node)
+	defer watch.Close()
+	_ = h.dial(2 * time.Second).Close()
+	time.Sleep(time.Millisecond)
+
+	before := h.newHandshakes()
+	h.Stall(tlstest.Never)
+	_, _ = watch.Info()
+	return h.newHandshakes() == before
+}
+
+// slowestCheckIn lets the server die in silence at each point between two requests of the watch.
+func (s *scene) slowestCheckIn(hold func() *tlsHolder) (slowest time.Duration) {
+	for at := time.Duration(0); at < 3*time.Second; at += 350 * time.Millisecond {
+		h := hold()
+		time.Sleep(at)
+		h.Stall(tlstest.Never)
+		slowest = max(slowest, s.timeToCheckIn(h, tlstest.Conduct{}))
+		h.close()
+		time.Sleep(10 * time.Minute) // until the lock has expired
+	}
+	s.t.Log("the slowest check-in took", slowest)
+	return slowest
+}
+
+// After an outage, the subscription has stayed away.
+func loneWatchNoticesADeathLate(s *scene) bool {
+	hold := func() *tlsHolder {
+		h := s.holdOverTLS(5 * time.Minute)
+		s.refuseFor(h, time.Second, tlstest.Conduct{})
+		time.Sleep(20 * time.Second)
+		return h
+	}
+	return s.slowestCheckIn(hold) > 2700*time.Millisecond
+}
+
+// A message shifts the subscription's PINGs, so that they may time out before the watch's requests.
+func subscriptionLeavesADeathToTheWatch(s *scene) bool {
+	hold := func() *tlsHolder {
+		h := s.holdOverTLS(5 * time.Minute)
+		_, _ = h.locker.Acquire(background, "job", lockcore.WithWait(100*time.Millisecond)) // it begins the subscription
+		time.Sleep(5400 * time.Millisecond)
+		for _, channel := range s.nodes[0].redis.PubSubChannels("") {
+			s.nodes[0].redis.Publish(channel, "")
+		}
+		return h
+	}
+	return s.slowestCheckIn(hold) > 3300*time.Millisecond
+}
+
+func busyWatchNoticesADeathLate(s *scene) bool {
+	return s.slowestCheckIn(s.holdOnABusyServer) > 2*time.Second
 }
 
 // The server replies to probes, so the watch's connection seems lost. But only that connection will ever be served.

@@ -129,6 +129,11 @@ var safeguards = map[string]struct {
 	"outwaited renewal": {single: true, play: slowProbesStopAHolder},
 	"taken replacement": {single: true, play: poolTakesTheWatchsReplacement},
 	"unasked sentinels": {single: true, play: watchAwaitsTheFormerPrimary},
+	"late first probe":  {single: true, play: verySlowServerHidesALostScript},
+	"lost spare":        {single: true, play: deadSpareReplacesTheWatch},
+	"unaware watch":     {single: true, play: subscriptionLeavesADeathToTheWatch},
+	"lone watch":        {single: true, play: loneWatchNoticesADeathLate},
+	"rare pings":        {single: true, play: busyWatchNoticesADeathLate},
 	"former primary":    {single: true, play: watchAwaitsTheFormerPrimary},
 
 	"unsubscribed sharer":        {single: true, play: sharedLockLacksItsSubscription},

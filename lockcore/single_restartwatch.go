@@ -168,6 +168,8 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.DedicatedConn, isFirs
 	s := w.server
 	w.conn.Store(t)
 	defer w.conn.Store(nil)
+	s.need.watchedAt.Store(new(time.Now()))
+	defer s.need.watchedAt.Store(nil)
 	defer t.Close()
 
 	run, isPrimary := w.greet(t, isFirst)
@@ -182,6 +184,8 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.DedicatedConn, isFirs
 	keys := w.keys.trackOn(t, &s.renewals)
 	tick := time.NewTicker(pingAfter)
 	defer tick.Stop()
+	extraPing := time.NewTimer(w.extraPingPause())
+	defer extraPing.Stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -195,7 +199,13 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.DedicatedConn, isFirs
 				return true
 			}
 			known = reviewed
+		case <-extraPing.C:
+			if w.needsExtraPing(t, isFirst) && t.Ping() != nil {
+				return true
+			}
+			extraPing.Reset(w.extraPingPause())
 		case <-tick.C:
+			extraPing.Reset(w.extraPingPause())
 			// The run can change behind a proxy that keeps its clients connected.
 			now, isPrimary := w.identify(t)
 			if !isPrimary || now != run {
@@ -209,6 +219,21 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.DedicatedConn, isFirs
 			keys.readInvalidated()
 		}
 	}
+}
+
+// needsExtraPing reports whether the watch alone must notice that the server has died in silence. Otherwise the
+// subscription's PINGs notice that too, and it reconnects at once.
+func (w *serverWatch) needsExtraPing(t *node.DedicatedConn, isFirst bool) bool {
+	hasSubscription := w.server.locker.handovers.ready[0].Load()
+	isSubscriptionDelayed := t.StandsIn() || w.server.voter().IsBusy()
+	return isSubscriptionDelayed || !isFirst && !hasSubscription
+}
+
+func (w *serverWatch) extraPingPause() time.Duration {
+	if w.server.voter().IsBusy() {
+		return pingAfter / 6 // it makes up for the probes that precede a new connection
+	}
+	return pingAfter / 2
 }
 
 // greet is identify for a new connection. It acts on a server that may have changed.

@@ -12,6 +12,7 @@ type subscriptionNeed struct {
 	// isWatched is set while the watch is connected, or reconnects without delay.
 	isWatched atomic.Bool
 	queuedAt  atomic.Pointer[time.Time] // when an acquisition last wanted to queue
+	watchedAt atomic.Pointer[time.Time] // when the watch made its connection; nil while it has none
 	changed   chan struct{}
 }
 
@@ -20,7 +21,13 @@ func (n *subscriptionNeed) setWatched(isWatched bool) {
 	notify(n.changed)
 }
 
-func (n *subscriptionNeed) isNeeded() bool {
+// isNeeded takes the time at which the subscription failed.
+func (n *subscriptionNeed) isNeeded(failedAt time.Time) bool {
+	watchedAt := n.watchedAt.Load()
+	isWatchUnaware := watchedAt != nil && watchedAt.Before(failedAt) // its connection may have died in silence too
+	if isWatchUnaware {
+		return true
+	}
 	last := n.queuedAt.Load()
 	return !n.isWatched.Load() || last != nil && time.Since(*last) < 2*longestPoll
 }
@@ -32,8 +39,8 @@ func (s *singleServer) requestSubscription() {
 }
 
 // awaitNeed returns when a broken subscription is to be replaced, or ctx ends. s may be nil.
-func (s *singleServer) awaitNeed(ctx context.Context) {
-	for s != nil && !s.need.isNeeded() && ctx.Err() == nil {
+func (s *singleServer) awaitNeed(ctx context.Context, failedAt time.Time) {
+	for s != nil && !s.need.isNeeded(failedAt) && ctx.Err() == nil {
 		select {
 		case <-s.need.changed:
 		case <-ctx.Done():

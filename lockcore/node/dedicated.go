@@ -309,6 +309,14 @@ func (t *DedicatedConn) Info() (string, error) {
 	return replies[0].text + replies[1].text, nil
 }
 
+// Ping fails only if the connection breaks.
+func (t *DedicatedConn) Ping() error {
+	t.calling <- struct{}{}
+	defer func() { <-t.calling }()
+	_, err := t.call([]string{"PING"})
+	return err
+}
+
 // ClientsInfo returns the reply to INFO clients, or "" if that command fails.
 func (t *DedicatedConn) ClientsInfo() string {
 	t.calling <- struct{}{}

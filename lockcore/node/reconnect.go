@@ -15,7 +15,7 @@ import (
 // When a node dials again:
 //
 //   - The pool dials when a request finds no free connection. The watch dials 100 ms after its connection has failed.
-//     The subscription to a single server tries once after a failure, and then dials only when it is needed.
+//     The subscription to a single server tries until the watch reconnects, and then dials only when it is needed.
 //   - If a dial of the watch gets no reply, another is added every 100 ms (reconnect_overlap.go).
 //   - When a primary has become a replica, its connections are retired, so the next request dials
 //     (reconnect_demotion.go).

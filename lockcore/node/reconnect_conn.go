@@ -67,6 +67,7 @@ func (d *tlsDialer) takeSpare() *setup {
 			switch {
 			case !s.keep():
 			case s.generation != d.generation(): // retired: the spare may be connected to a former primary
+			case d.mayBeLost(s):
 			case isOpenAndQuiet(s.conn):
 				return s
 			default:
@@ -77,6 +78,14 @@ func (d *tlsDialer) takeSpare() *setup {
 			return nil
 		}
 	}
+}
+
+// mayBeLost reports whether the older connections have been found lost since the server last replied on the spare s.
+func (d *tlsDialer) mayBeLost(s *setup) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	repliedAt := s.expires.Add(-d.limit)
+	return repliedAt.Before(d.lostBefore)
 }
 
 // isOpenAndQuiet reports whether the server has neither closed conn nor sent data on it. It reads through TLS, since a

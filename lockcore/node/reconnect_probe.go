@@ -49,11 +49,11 @@ func hopelessHello(serverName string) []byte {
 }
 
 // probeIfOverdue starts a probe if a connection has had no reply since silentSince, and that is at least a second ago.
-// Only a holder probes, at most once a second, and only if the server may have a queue of handshakes; otherwise the
-// holder simply begins another handshake. The caller holds d.mu.
+// It probes at most once a second, and only if the server may have a queue of handshakes; otherwise a holder simply
+// begins another handshake. The caller holds d.mu.
 func (d *tlsDialer) probeIfOverdue(silentSince time.Time) {
 	isOverdue := time.Since(silentSince) >= urgentHold && time.Since(d.probedAt) >= urgentHold
-	if isOverdue && d.node.hasLeases() && d.state().mayHaveQueue() {
+	if isOverdue && d.state().mayHaveQueue() {
 		d.probedAt = time.Now()
 		go d.probe(d.latest)
 		go d.askSentinels()
@@ -68,7 +68,7 @@ func (d *tlsDialer) probe(c connector) {
 	if !hasReply {
 		return
 	}
-	if d.currentState() != serverBusy {
+	if d.currentState() != serverBusy || took > urgentHold {
 		d.awaitEndOfQueue(took)
 	} else if !d.confirmIdle(c, took) {
 		return
@@ -106,9 +106,6 @@ func (d *tlsDialer) awaitEndOfQueue(took time.Duration) {
 // older ones. So the second probe delays its ClientHello until Redis has accepted the connection, and is then served
 // like an older connection.
 func (d *tlsDialer) confirmIdle(c connector, first time.Duration) bool {
-	if first > urgentHold {
-		return false
-	}
 	second, hasReply := d.sendProbe(c, max(acceptTime, 2*first))
 	return hasReply && second <= probeLimit
 }

@@ -103,7 +103,7 @@ func (d *tlsDialer) turn(ctx context.Context, hasBegunOne bool) (time.Duration, 
 	if hasBegunOne {
 		wait = max(wait, d.heldBySetups())
 	}
-	if wait > 0 && len(d.pending) > 0 {
+	if wait > 0 && len(d.pending) > 0 && d.node.hasLeases() {
 		d.probeIfOverdue(d.heldFrom)
 	}
 	return wait, d.changed
