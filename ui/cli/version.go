@@ -12,7 +12,7 @@ import (
 )
 
 // sourceVersion is the version of this source. .ci/release reads it from this line.
-const sourceVersion = "0.26.0"
+const sourceVersion = "0.27.0"
 
 // packagedVersion is set by the linker for a release (.goreleaser.yaml), so that
 // the program says what its package says.
