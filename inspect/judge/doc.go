@@ -32,7 +32,7 @@
 //
 // The other topics:
 //
-//   - node: each node's restarts and outages, which package poll reports, and the findings about nodes.
+//   - node: each node's restarts and outages, which package poll reports, the findings about nodes, and the [Quorum].
 //   - statement: the hold limits and leaders that the user has stated.
 //   - trace: what MONITOR samples add to polling.
 //   - store: what differs for the stores other than Redis.

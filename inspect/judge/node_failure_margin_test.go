@@ -85,7 +85,7 @@ func TestNoNewLocks(t *testing.T) {
 		{evidence.Redlock, "qqu", "dlock clients cannot acquire locks: quarantine on n1 and n2", true},
 		{evidence.Cluster, "ufu", "no new lock can be acquired on n2: maxmemory reached", true},
 	} {
-		s := Snapshot{Target: Target{Topology: c.topology, Quorum: Quorum(len(c.nodes))}}
+		s := Snapshot{Target: Target{Topology: c.topology, Quorum: Majority(len(c.nodes))}}
 		for i, mark := range c.nodes {
 			n, id := NodeStatus{Name: fmt.Sprint("n", i+1), State: NodeUp, Eviction: "noeviction"}, ""
 			switch mark {

@@ -49,25 +49,10 @@ func (s *Snapshot) rejection(n *NodeStatus) (r Rejection, cause string) {
 
 // Votes reports whether a node is up and may grant a lock. A replica among several voters, a node in
 // quarantine and a node that is known to reject writes may not.
-func (s *Snapshot) Votes(n NodeStatus) bool {
-	// Outside Redlock, a replica stands for its primary: the user has pointed dlock at it, or a
-	// failover is not looked up yet.
-	if !n.Up() || n.State == NodeReplica && s.Target.Topology == evidence.Redlock {
-		return false
-	}
-	r, _ := s.rejection(&n)
-	return r < RejectsDlock
-}
+func (s *Snapshot) Votes(n NodeStatus) bool { return s.grants(&n) }
 
 // Voting counts the nodes of which [Snapshot.Votes] is true.
-func (s *Snapshot) Voting() (voting int) {
-	for _, n := range s.Target.Nodes {
-		if s.Votes(n) {
-			voting++
-		}
-	}
-	return voting
-}
+func (s *Snapshot) Voting() (voting int) { return s.Quorum().Granting }
 
 // NoNewLocks returns a clause such as "no new lock can be acquired: maxmemory reached on n1" if readable
 // nodes prevent new locks, else "". certain is false for [RejectsPossibly]. Nodes that dlock
@@ -89,7 +74,7 @@ func (s *Snapshot) Rejects() (scope Rejection, effect, cause string) {
 		for i := range t.Nodes {
 			n := &t.Nodes[i]
 			switch r, cause := s.rejection(n); {
-			case n.State == NodeDown, n.State == NodeReplica && t.Topology == evidence.Redlock:
+			case n.State == NodeDown, t.onlyRepeats(n):
 			case r < least:
 				granting++
 			default:

@@ -192,7 +192,7 @@ func (e *Execution) nodesWith(isFree func(step int) bool) (nodes int) {
 		}
 	}
 	for name, of := range keys {
-		if empty[name] >= Quorum(of) {
+		if empty[name] >= Majority(of) {
 			nodes++
 		}
 	}
@@ -451,7 +451,7 @@ func byNode(outcomes []NodeOutcome) []NodeOutcome {
 		}
 		out = append(out, NodeOutcome{
 			Node:         outcomes[0].Node,
-			Outcome:      combineOutcomes(outcomes[:n], Quorum(n)),
+			Outcome:      combineOutcomes(outcomes[:n], Majority(n)),
 			tokenRemains: outcomes[0].tokenRemains,
 		})
 		outcomes = outcomes[n:]

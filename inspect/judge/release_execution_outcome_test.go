@@ -52,7 +52,7 @@ var (
 )
 
 func executed(p Plan, stories ...nodeStory) *Execution {
-	e, _ := NewExecution(p, Quorum(len(stories)), false, false, plannedAt)
+	e, _ := NewExecution(p, Majority(len(stories)), false, false, plannedAt)
 	for step, story := range stories {
 		for _, happen := range story {
 			happen(e, step)

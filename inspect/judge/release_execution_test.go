@@ -118,7 +118,7 @@ func TestAResultIsUnverifiedIfUnreadNodesDecide(t *testing.T) {
 		for n := range reads {
 			p.Steps = append(p.Steps, Step{Node: string(rune('a' + n)), Send: true, action: new(evidence.Action)})
 		}
-		e, _ := NewExecution(p, Quorum(len(reads)), false, false, time.Time{})
+		e, _ := NewExecution(p, Majority(len(reads)), false, false, time.Time{})
 		lost := &evidence.Failure{Cause: evidence.Unreachable}
 		for n, read := range reads {
 			e.Sent(n, 0, lost)

@@ -28,12 +28,12 @@ type History struct {
 	current  Case      // the lock being classified
 	opened   openTrack // and its track
 	nodes    nodeHistories
-	// noQuorumSince is since when too few nodes have been able to vote, or zero. quarantined says that
+	// quorumLostAt is since when too few nodes have been able to vote, or zero. quarantined says that
 	// a quarantine is the cause now.
-	noQuorumSince time.Time
-	quarantined   bool
-	voteChecks    voteChecks
-	notified      notified
+	quorumLostAt time.Time
+	quarantined  bool
+	voteChecks   voteChecks
+	notified     notified
 	// restored has the recent undos, by key.
 	restored map[string]restoration
 	// groups are those of the log as the step began, so that no verdict depends on the order of the locks.

@@ -131,21 +131,6 @@ func (c *Case) attemptWasWithdrawn() bool {
 	return !slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.has(tr.tracked) })
 }
 
-// UpdateQuarantine takes each snapshot, once it has its findings.
-func (t *History) UpdateQuarantine(s *Snapshot) {
-	if t.Quorum < 2 {
-		return
-	}
-	scope, _, _ := s.Rejects()
-	t.quarantined = scope == RejectsDlock
-	notDown := countFunc(s.Target.Nodes, func(n NodeStatus) bool { return n.State != NodeDown })
-	if !t.quarantined && notDown >= t.Quorum {
-		t.noQuorumSince = time.Time{}
-	} else if t.noQuorumSince.IsZero() {
-		t.noQuorumSince = s.At
-	}
-}
-
 // isAttemptInQuarantine reports whether the lock's only token is that of a client that waits for a quarantine to end.
 func (c *Case) isAttemptInQuarantine() bool {
 	return c.hasOnlyAttempt() && (c.quarantined || c.quarantinePreventsQuorum())
@@ -171,7 +156,7 @@ func (c *Case) hasOnlyAttempt() bool {
 // during the outage before it: a waiter has its votes before dlock reconnects, and keeps them.
 // An older token looks the same, but its holder may have lost the other copies in the restart and still be running.
 func (c *Case) wasWrittenWithoutQuorum(token string) bool {
-	if c.noQuorumSince.IsZero() {
+	if c.Quorum < 2 || c.quorumLostAt.IsZero() {
 		return false
 	}
 	written := false
@@ -179,7 +164,7 @@ func (c *Case) wasWrittenWithoutQuorum(token string) bool {
 		if !b.stores(token) || c.isInQuarantine(b) {
 			continue
 		}
-		mayBeOlder := b.Sample.AbsentAt().Before(c.noQuorumSince)
+		mayBeOlder := b.Sample.AbsentAt().Before(c.quorumLostAt)
 		if mayBeOlder || b.Sample.Reading.Recognised().Library != dialect.Dlock {
 			return false
 		}

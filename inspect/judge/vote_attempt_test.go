@@ -28,7 +28,7 @@ func TestMayBeAttempt(t *testing.T) {
 		{"a single server", "u", Unknown, false, false},
 		{"a minority for certain", "hhfff", Partial, false, false},
 	} {
-		l := Lock{State: tt.state, Owners: []Owner{{Token: "a"}}, Votes: Votes{Need: Quorum(len(tt.copies)), Of: len(tt.copies)}}
+		l := Lock{State: tt.state, Owners: []Owner{{Token: "a"}}, Votes: Votes{Need: Majority(len(tt.copies)), Of: len(tt.copies)}}
 		for _, c := range tt.copies {
 			answer := map[rune]Answer{'h': AnswerHeld, 'f': AnswerFree, 'x': AnswerDenied, 'u': AnswerUnreachable, 'U': AnswerUnreachable}[c]
 			l.Copies = append(l.Copies, Copy{Answer: answer, Token: "a", HasToken: c == 'h' || c == 'U'})
@@ -159,10 +159,10 @@ func TestATokenWrittenInAQuarantineIsAnAttempt(t *testing.T) {
 			s.step(answers...)
 		}
 		s.step(tt.before[len(tt.before)-1][0], nil, nil)
-		s.track.UpdateQuarantine(&Snapshot{At: s.now.Add(-time.Second / 2), Target: Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes}})
+		s.track.FollowQuorum(&Snapshot{At: s.now.Add(-time.Second / 2), Target: Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes}})
 		s.step(tt.token, nil, nil)
 		s.step(tt.token, free, free)
-		s.track.UpdateQuarantine(&Snapshot{
+		s.track.FollowQuorum(&Snapshot{
 			At: s.now, Target: Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes},
 			Findings: []NodeFinding{{Finding{ID: evidence.FindingQuarantine}, tt.quarantined}},
 		})
@@ -189,7 +189,7 @@ func TestARecoveredCopyIsNoVoteForAWaiter(t *testing.T) {
 		target := Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes}
 		s.step(tt.before...)
 		s.step(tt.before[0], nil, nil)
-		s.track.UpdateQuarantine(&Snapshot{At: s.now.Add(-time.Second / 2), Target: target})
+		s.track.FollowQuorum(&Snapshot{At: s.now.Add(-time.Second / 2), Target: target})
 		s.step(own, free, free)
 
 		s.nodes[1].QuarantineEnds = s.now.Add(2 * time.Second)

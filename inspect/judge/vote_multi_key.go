@@ -46,7 +46,7 @@ func SumParts(keys []string, samples []evidence.Sample) (evidence.Sample, *Parts
 		p.seen = append(p.seen, one)
 	}
 
-	need := Quorum((last + 1) | 1)
+	need := Majority((last + 1) | 1)
 	var mine []evidence.Sample
 	for _, s := range there {
 		if _, ok := s.Reading.Holder(first); ok && s.Content() == evidence.Legible {

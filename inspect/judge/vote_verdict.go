@@ -295,5 +295,5 @@ func countFunc[T any](all []T, meets func(T) bool) (n int) {
 	return n
 }
 
-// Quorum is the smallest majority of this many votes.
-func Quorum(votes int) int { return votes/2 + 1 }
+// Majority is the smallest majority of this many votes.
+func Majority(votes int) int { return votes/2 + 1 }

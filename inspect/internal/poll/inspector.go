@@ -63,7 +63,7 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 	i.hung.timedOut = make(map[string]time.Time)
 	i.throttle.slots = make(chan struct{}, maxSending)
 	if l := d.Layout(); l.Topology == evidence.Redlock {
-		i.quorum = judge.Quorum(len(l.Servers))
+		i.quorum = judge.Majority(len(l.Servers))
 	}
 	return i
 }

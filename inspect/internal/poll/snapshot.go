@@ -62,7 +62,7 @@ func (in *inspection) compose() draft {
 
 	p.Findings = in.history.WithFailovers(nodes.Findings(decisive, p.At))
 	in.shown = p.Locks
-	in.history.UpdateQuarantine(&p.Snapshot)
+	in.history.FollowQuorum(&p.Snapshot)
 	in.history.ShowGroups(&p.Snapshot)
 	p.Statements = i.config.Statements
 	if in.purpose != forGet {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/metrics"
 	"dlock/ui/cli/internal/shared"
 	"dlock/ui/internal/text"
 )
@@ -95,7 +94,7 @@ func (o *Outages) ofNode(n inspect.NodeStatus) availability {
 
 // ofQuorum has the verdict of the alerts, for which a node that rejects only the exporter still votes.
 func ofQuorum(s *inspect.Snapshot) availability {
-	a := availability{noun: "quorum", lostVerb: "lost", isLost: metrics.QuorumLost(s)}
+	a := availability{noun: "quorum", lostVerb: "lost", isLost: s.Quorum().Lost()}
 	if !a.isLost {
 		return a
 	}
