@@ -20,7 +20,7 @@ const MaxGuarded = poll.MaxGuarded
 // MaxGuardConnections bounds the connections that the guards of one release keep open to each server.
 const MaxGuardConnections = judge.MaxGuardConnections
 
-// AsPoll returns a context for a Get that is repeated during a prompt, see [poll.AsPoll].
+// AsPoll returns a context for a Get that is repeated, as during a prompt; see [poll.AsPoll].
 func AsPoll(ctx context.Context) context.Context { return poll.AsPoll(ctx) }
 
 // The changes, see [judge.Change].

@@ -189,3 +189,40 @@ func TestAGetAsAPollReadsOnlyAChangedValue(t *testing.T) {
 		}
 	})
 }
+
+// A release polls without a Watch, or before its scan has found the keys.
+func TestPollsWithoutAWatchSkipValuesAndShowEachChange(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{})
+	keys := []string{"lock:dead", "lock:endless", "lock:ended", "lock:taken", "lock:overwritten"}
+	for _, key := range keys {
+		f.set(key, "first", time.Hour, 1)
+	}
+	server := f.clients[0]
+	server.Persist(t.Context(), "lock:endless")
+	get := func(ctx context.Context) Snapshot {
+		s, err := f.Get(ctx, keys...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	labtest.Eventually(t, "a poll that reads no value", func() bool {
+		before := calls(t, server, "getrange")
+		get(AsPoll(t.Context()))
+		return calls(t, server, "getrange") == before
+	})
+
+	server.Del(t.Context(), "lock:ended")
+	f.set("lock:taken", "second", 2*time.Hour, 1)
+	server.Do(t.Context(), "SET", "lock:overwritten", "second", "KEEPTTL")
+	s := get(AsPoll(t.Context()))
+	isRight := ownedBy("first")(lock(t, s, "lock:dead")) && ownedBy("first")(lock(t, s, "lock:endless")) &&
+		lock(t, s, "lock:ended").State == Expired && ownedBy("second")(lock(t, s, "lock:taken"))
+	if !isRight {
+		t.Errorf("a poll shows %+v", s.Locks)
+	}
+	if !ownedBy("second")(lock(t, get(t.Context()), "lock:overwritten")) {
+		t.Error("a plain Get has used the sample of a poll")
+	}
+}

@@ -51,6 +51,7 @@
 //   - scan: the search for new keys. scan_pacing.go sets how much of it one poll may do, and the store
 //     keeps to that limit.
 //   - schedule: which known keys a poll reads and classifies again. schedule_read_pacing.go sets how many.
+//     schedule_repeated_gets.go lets a Get that is repeated skip the values that a poll would.
 //   - node: each member's state: slow, down, reconnecting or restarted.
 //   - table: the known keys, with each member's last sample.
 //   - vote: which samples count as votes, and the rereads when nodes disagree.
@@ -58,6 +59,6 @@
 //   - stream: a list of any length, in batches.
 //   - release: sending a plan or its undo. A guard has the servers watch the keys while a user confirms.
 //
-// The files schedule_*.go and stream*.go, and package lockcache, save work with very many locks. They must change
+// Most files schedule_*.go and stream*.go, and package lockcache, save work with very many locks. They must change
 // no result, which seeded tests such as TestKeptLocksEqualRecomputedOnes check. Skip them on a first read.
 package poll

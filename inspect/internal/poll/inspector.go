@@ -41,6 +41,7 @@ type Inspector struct {
 	throttle   throttle
 	guards     guards
 	hung       hungServers
+	polled     polledSamples
 
 	refresh chan struct{} // requests an immediate poll
 	nudge   chan struct{} // ends a Watch's pause, as when a Get has read a changed value
@@ -182,6 +183,12 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 	in.history.Sought = nil
 	for _, key := range in.keysForGet(live, wanted) {
 		in.enter(key)
+	}
+
+	if isPoll(ctx) {
+		i.polled.dropOld(i.now())
+		in.polled = &i.polled
+		defer i.polled.keep(&in.table)
 	}
 
 	i.throttle.skipUnresponsive(in)

@@ -14,7 +14,8 @@ import (
 // Running scans and a concurrent Get read it, under mu.
 type table struct {
 	memberList
-	scheduler scheduler // is notified of changes
+	scheduler scheduler      // is notified of changes
+	polled    *polledSamples // nil except in a Get with [AsPoll]
 
 	mu         sync.Mutex
 	known      map[string]*knownKey
@@ -214,6 +215,7 @@ func (t *table) questions(out []store.Question, m *member, keys []*knownKey, j *
 			Companions: j.companionsDue == nil || j.companionsDue(k),
 		}
 		a.Before, a.Known = k.sample(t.place(m, k.key))
+		t.polled.recall(m.server, &a)
 		if !a.Known {
 			a.Twin = k.anyReading()
 		}

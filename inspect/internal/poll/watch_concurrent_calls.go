@@ -1,7 +1,6 @@
 package poll
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -10,15 +9,6 @@ import (
 )
 
 // A Get or a release can run concurrently with a Watch. This file exchanges data between them.
-
-type pollKey struct{}
-
-// AsPoll returns a context for a Get that is repeated while a Watch runs. Such a Get queries every node, but reads a
-// value only when a poll would. Each read resets the key's idle time, so frequent reads would look like a client that
-// keeps trying to acquire the lock.
-func AsPoll(ctx context.Context) context.Context { return context.WithValue(ctx, pollKey{}, true) }
-
-func isPoll(ctx context.Context) bool { return ctx.Value(pollKey{}) != nil }
 
 // copyFromWatch copies the samples and history of some keys from a running Watch, and which nodes it cannot reach.
 func (in *inspection) copyFromWatch(live *inspection, keys []string) {

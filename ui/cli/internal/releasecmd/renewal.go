@@ -21,6 +21,10 @@ import (
 // firstRenewalPause is short, so that a holder that renews often ends the wait early.
 const firstRenewalPause = 500 * time.Millisecond
 
+// quietPause is the time between two reads of a value. Each may reset the idle time, so another dlock would take
+// more frequent ones for the retries of a waiter.
+const quietPause = 5 * time.Second
+
 // spareRenewed watches the locks that were read at a time, and declines those that are renewed.
 func (p *pass) spareRenewed(ctx context.Context, at time.Time, attempts []attempt) {
 	f := p.f

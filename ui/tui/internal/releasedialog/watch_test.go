@@ -455,3 +455,12 @@ func TestOnlyRepeatedReadsSpareTheIdleTime(t *testing.T) {
 		t.Errorf("first %+v, then %+v", first, repeated)
 	}
 }
+
+func TestTheGuardsOfAWatchBeginWithAPoll(t *testing.T) {
+	r := newWatchRig(t, map[string]storedLock{"a": unprovenLock})
+	first := r.byAge()
+	guarding := r.OnRead(first.ID, inspect.Snapshot{At: r.now, Locks: r.locks()}, nil, r.now)
+	if first.AsPoll || guarding.Guard == nil || !guarding.AsPoll {
+		t.Errorf("first %+v, then %+v", first, guarding)
+	}
+}
