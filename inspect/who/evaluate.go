@@ -186,12 +186,12 @@ func (s *Session) observeGap(ctx context.Context, srv *server) {
 		l := srv.replayed[key] // reading a quiet lock would reset its idle time
 		return srv.sampled.Sub(l.Last) > activeTime || l.Acquisitions+l.FailedAttempts == 0
 	})
-	keys = keys[:min(len(keys), maxTargets)]
+	keys = srv.withoutSameHolds(ctx, keys[:min(len(keys), maxTargets)])
 	if len(keys) == 0 {
 		return
 	}
 	if snapshot, err := s.reader.Get(ctx, keys...); err == nil {
-		s.observe(ctx, srv, keys, locksByKey(snapshot))
+		maps.Copy(srv.gapReadings, s.observe(ctx, srv, keys, locksByKey(snapshot)))
 	}
 }
 
@@ -208,7 +208,6 @@ func expiryOf(r trace.Reading) time.Time {
 func (s *Session) unchanged(
 	ctx context.Context, keys []string, sampled []*server, serverOf func(string) *server,
 ) map[string]*inspect.Lock {
-	const rereadAfter = 5 * time.Second
 	states := make(map[string]*inspect.Lock)
 	for _, srv := range sampled {
 		quiet := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {

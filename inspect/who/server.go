@@ -125,6 +125,7 @@ type server struct {
 	// The last sample lasted from began to sampled, by the server's clock. gapRead is the last reading
 	// after a sample, by ours.
 	began, sampled, gapRead time.Time
+	gapReadings             map[string]trace.Reading // see [server.withoutSameHolds]
 
 	clients   map[string]Client // by address, as of clientsAt
 	clientsAt time.Time
