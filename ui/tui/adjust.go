@@ -131,7 +131,7 @@ func (a *App) toProblem(d int) cmd {
 	for step := 1; step <= rows; step++ {
 		i := (from + step*d + rows) % rows
 		if isProblem(i) {
-			v.MovedAt = a.now
+			a.chooseRow()
 			choose(i)
 			return nil
 		}

@@ -56,6 +56,7 @@ func (a *App) onArranged(r lockview.Arranged) cmd {
 func (a *App) place(r lockview.Arranged) {
 	a.shown, a.loaded, a.counts, a.lost = r.Snap, true, r.Counts, r.Lost
 	a.locks.SetRows(r)
+	a.advice.awaitsRows = false
 	a.reserveLeaderRows()
 	a.locks.UpdateHandovers(&a.handovers, r.Snap.At)
 	a.detail.SetData(&a.shown, a.shownTime())

@@ -44,7 +44,7 @@ func (a *App) dismiss() cmd {
 
 // leaveRow chooses a neighbour of the selected lock. If the chosen row left the list, the cursor would go to the top.
 func (a *App) leaveRow(id inspect.ID) {
-	a.locks.MovedAt = a.now
+	a.chooseRow()
 	a.move(draw.Down)
 	selected, _ := a.locks.Selected()
 	isInSameDeployment := a.fleet == nil || a.fleet.focus == a

@@ -48,6 +48,7 @@ func newFleet(apps []*App) *fleet {
 		w := a.backend
 		tick := a.backend.tick
 		a.fleet = f
+		a.advice = f.focus.advice
 		w.several = true
 		w.tick = func(gen int, after time.Duration) cmd {
 			wait := tick(gen, after)
@@ -108,6 +109,7 @@ func (f *fleet) update(msg tea.Msg) cmd {
 	}
 	f.remerge()
 	f.handOver(lead)
+	f.focus.followAdvice()
 	return batch(next...)
 }
 
@@ -213,10 +215,12 @@ func (f *fleet) handOver(from *App) {
 		to.line = from.line
 		to.help = from.help
 		to.muteQuestion = from.muteQuestion
+		to.cursorNotice = from.cursorNotice
 		from.input = nil
 		from.line = nil
 		from.help = nil
 		from.muteQuestion = nil
+		from.cursorNotice = nil
 	}
 	for _, a := range f.apps {
 		a.locks.CursorElsewhere = a != to

@@ -51,7 +51,7 @@ func (a *App) noHolderCheck() text.Safe {
 // askHolder runs the holder command for the owners of the selected lock.
 func (a *App) askHolder() cmd {
 	unchosen := a.inOverview()
-	a.locks.MovedAt = a.now // who asks about a row has chosen it
+	a.chooseRow() // who asks about a row has chosen it
 	if unchosen {
 		return a.tell("selected the first lock; press i again to check its holder")
 	}

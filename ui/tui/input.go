@@ -42,6 +42,8 @@ func (a *App) onKey(k draw.Key) cmd {
 	slash := k.Name == "/" || k.Name == "f4"
 	menuIsOnTop := a.menu != nil && a.help == nil
 	switch {
+	case a.cursorNotice != nil:
+		return a.answerCursorNotice(k)
 	case a.dialog.Open():
 		if e := a.dialogKey(k); !e.Forward {
 			return a.perform(e)
@@ -87,7 +89,7 @@ func (a *App) onKey(k draw.Key) cmd {
 
 // showsOnlyHome reports whether the first screen has the keyboard.
 func (a *App) showsOnlyHome() bool {
-	isCovered := a.dialog.Open() || a.menu != nil || a.help != nil || a.muteQuestion != nil
+	isCovered := a.isModal() || a.menu != nil || a.help != nil || a.muteQuestion != nil
 	return a.view == a.home && !isCovered && !a.typing()
 }
 
@@ -113,7 +115,7 @@ func afterEsc(k draw.Key) (second draw.Key, ok bool) {
 // onWheel scrolls whatever has the keyboard.
 func (a *App) onWheel(rows int) {
 	menuIsOnTop := a.menu != nil && a.help == nil
-	if a.dialog.Open() || menuIsOnTop || a.lay.TooSmall {
+	if a.isModal() || menuIsOnTop || a.lay.TooSmall {
 		return
 	}
 	m := draw.Down
@@ -128,7 +130,7 @@ func (a *App) onWheel(rows int) {
 
 // onClick selects the row under the pointer, or sorts by the column whose name is there.
 func (a *App) onClick(x, y int) cmd {
-	isCovered := a.dialog.Open() || a.menu != nil || a.help != nil
+	isCovered := a.isModal() || a.menu != nil || a.help != nil
 	if isCovered || a.lay.TooSmall || a.view != viewLocks {
 		return nil
 	}
@@ -149,6 +151,6 @@ func (a *App) onClick(x, y int) cmd {
 	} else {
 		a.locks.Move(from + row - a.locks.Cursor)
 	}
-	a.locks.MovedAt = a.now
+	a.chooseRow()
 	return nil
 }

@@ -97,7 +97,7 @@ func (a *App) toggleMute() cmd {
 	patterns := a.selectedPatterns()
 	globs := fn.Map(patterns, mute.GlobOf)
 	name := words.Prose(patterns[0])
-	a.locks.MovedAt = a.now
+	a.chooseRow()
 	if a.selectedIsMuted() {
 		return a.setMutes(slices.DeleteFunc(slices.Clone(a.mutes.globs), func(glob string) bool {
 			return slices.Contains(globs, glob)
@@ -130,7 +130,7 @@ func (a *App) answerMute(k draw.Key) cmd {
 	if k.Paste || !strings.EqualFold(k.Name, "y") {
 		return a.tell("nothing was muted")
 	}
-	a.locks.MovedAt = a.now
+	a.chooseRow()
 	globs := append(slices.Clip(q.deployment.mutes.globs), mute.GlobOf(q.pattern))
 	return q.deployment.setMutes(globs, "press I to undo: muted unconfirmed alarms"+q.lasting()+" of "+words.Prose(q.pattern))
 }

@@ -57,14 +57,18 @@ func (a *App) releaseIdle() bool {
 
 // askRelease opens the dialog for the marked locks, or for the selected lock or leak.
 func (a *App) askRelease() cmd {
-	switch {
-	case a.view == viewLocks && a.marks.Len() > 0:
+	if a.view == viewLocks && a.marks.Len() > 0 {
 		return a.releaseBy("marked")
+	}
+	a.cursorNotice = a.noticeBeforeRelease()
+	switch {
+	case a.cursorNotice != nil:
+		return nil
 	case a.inOverview():
-		a.locks.MovedAt = a.now
+		a.chooseRow()
 		return a.tell("selected the first lock; press X again to release it")
 	}
-	a.locks.MovedAt = a.now // who asks about a row has chosen it
+	a.chooseRow() // who asks about a row has chosen it
 	age := a.leakAge()
 	if age != "" {
 		return a.releaseByAge([]string{age}, release.Conditions{SparesStated: true})
@@ -314,6 +318,9 @@ func (a *App) askUndo() cmd {
 
 // onExecuted gives the result of a plan to the dialog that has sent it.
 func (a *App) onExecuted(m releasedMsg, at time.Time) cmd {
+	if m.result.Outcome == inspect.OutReleased && !m.result.DryRun {
+		a.advice.recordRelease(at)
+	}
 	if m.dialog != a.dialogs {
 		return a.backend.refresh()
 	}

@@ -149,7 +149,7 @@ func (a *App) move(m draw.Move) {
 		a.pane().Navigate(m)
 	}
 	if a.view == viewLocks {
-		a.locks.MovedAt = a.now
+		a.chooseRow()
 	}
 }
 
@@ -190,7 +190,7 @@ func (a *App) enter(v view) {
 func (a *App) step(d int) {
 	a.locks.SelectID(a.detail.ID)
 	a.locks.Step(d)
-	a.locks.MovedAt = a.now
+	a.chooseRow()
 	if l := a.locks.SelectedLock(&a.shown); l != nil {
 		a.detail.Open(*l, a.now)
 	}
@@ -199,7 +199,7 @@ func (a *App) step(d int) {
 // openLock shows a lock in full; back leads here.
 func (a *App) openLock(l inspect.Lock) {
 	a.locks.SelectID(l.ID)
-	a.locks.MovedAt = a.now
+	a.chooseRow()
 	a.detail.Open(l, a.shownTime())
 	a.enter(viewDetail)
 }

@@ -6,6 +6,7 @@
 // the watch before a release of a list, and undo.go that of the undo. word.go decides what confirms a release,
 // and reason.go has the field for its reason. owner.go keeps the jobs of a running holder out of a release.
 // The other files draw: list.go the rows of a list, and listsummary.go what comes before them.
+// cursornotice.go draws the notice that precedes the dialog if the view has moved the cursor.
 package releasedialog
 
 import (
