@@ -248,3 +248,45 @@ func TestAConstantWhoseHoldTimesVaryWidelyMayExpire(t *testing.T) {
 		}
 	}
 }
+
+func TestAGroupOfDifferentJobsHasNoLimitForAHoldWithAnotherTTL(t *testing.T) {
+	const usualTTL = time.Hour
+	h := released(time.Second, time.Second, time.Second)
+	ofIDs := *h.Group("lock:job:1")
+	folded := ofIDs
+	folded.Folded = true
+	cutOff := ofIDs
+	cutOff.Pattern = "lock:com.example.shop.…"
+
+	for name, c := range map[string]struct {
+		hold      Hold
+		isOverdue bool // among different jobs
+	}{
+		"the usual TTL":                     {Hold{TTL: usualTTL, StartSeen: true}, true},
+		"twice that":                        {Hold{TTL: 2 * usualTTL, StartSeen: true}, true},
+		"half of it":                        {Hold{TTL: usualTTL / 2, StartSeen: true}, true},
+		"a longer one":                      {Hold{TTL: 3 * usualTTL, StartSeen: true}, false},
+		"a longer one, found later":         {Hold{TTL: 3 * usualTTL}, false},
+		"a shorter one":                     {Hold{TTL: usualTTL / 3, StartSeen: true}, false},
+		"a shorter one that is renewed":     {Hold{TTL: usualTTL / 3, Renewed: true}, false},
+		"what may be left of the usual one": {Hold{TTL: usualTTL / 3}, true},
+		"no TTL":                            {Hold{NoTTL: true, StartSeen: true}, true},
+	} {
+		r := Running{Hold: c.hold}
+		r.Start = h.now.Add(-5 * time.Minute)
+		if !r.NoTTL {
+			r.Expiry = r.Start.Add(r.TTL)
+		}
+		for g, want := range map[*Group]bool{&ofIDs: true, &folded: c.isOverdue, &cutOff: c.isOverdue} {
+			if Judge(g, r, h.now).Overdue != want {
+				t.Errorf("%s in %s, folded %t: want overdue %t", name, g.Pattern, g.Folded, want)
+			}
+		}
+	}
+
+	changed := folded
+	changed.TTL = 3 * usualTTL
+	if verdictInputsOf(&changed, h.now) == verdictInputsOf(&folded, h.now) {
+		t.Error("the locks of a folded group keep their verdicts when its usual TTL changes")
+	}
+}
