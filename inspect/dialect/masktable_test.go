@@ -35,6 +35,8 @@ var ordinaryNames = []string{
 	"lock:monthlycustomerinvoiceexport2027eu", "lock:ImportJob/api-5d8f7c9b6d-x2k4p", "lock:host:10.0.0.7:6379",
 	"lock:file:/var/spool/in/a.csv", "lock:shard[3]", "lock:stock|berlin,7",
 	"lock:sync --tenant acme", "lock:rsync -av -t acme", "lock:dbExportCSVToSFTPJob", "lock:CopyObjectToAWSS3Job",
+	"lock:secret:42", "lock:secret:rotate-v2", "lock:secret:RotateAll:7", "lock:secret:prod/MyApp-2", "lock:{secret:Rotate}:7",
+	"lock:apikey:AB-1234", "lock:pass:2027-01-08T13:27", "lock:bypass:Gate7", "lock:secrets:Team7", "lock:api_key:Team7",
 }
 
 var ordinaryHolders = []string{
@@ -49,7 +51,7 @@ var ordinaryHolders = []string{
 var ordinaryGlobs = []string{
 	"lock:order:*", "lock:shard:?", "lock:shard:[0-2]", "lock:shard:[^a]:*", `lock:a\?b`, "*:lock", "lock:backup@*",
 	"lock:*@eu-west-[12]", "lock:mail:*@*", "lock:region=eu:*", "lock:job=*:*", "lock:password:*", "lock:password:[0-9]*",
-	`lock:App\Jobs\Sync`,
+	`lock:App\Jobs\Sync`, "lock:secret:Rotate*", "lock:pass:Gate[1-4]",
 }
 
 // In these, the secret is between « and ».
@@ -69,6 +71,8 @@ var (
 		"lock:hook:«QxKrtLmGvnPHksTRwzMbq»", "lock:session:«" + recordUUID + "»", "PHPREDIS_SESSION:«" + phpSessionID + "»_LOCK",
 		"lock:reset_password:«" + hexSessionID + "»:mail", "lock:\xff«Plum»",
 		"lock:curl -u etl:«Plum» example.com", "lock:push --api-key «Plum»", "lock:hook:«uvUrnPQBUtfZKUds»",
+		"lock:sync:map[Secret:«Mango#Jungle9» user:etl]", "lock:sync:apikey:«Kx82mQ7vLp»", "lock:db:PASS:«N0vember$Rain»:7",
+		"lock:sync:{ClientSecret:«Plum-Tree»}", "lock:sync db_pass: «plumTree7»", "lock:secret:KEY_«JBSWY3DPEHPK3PXPKRSXG5CT»",
 	}
 	secretValues = []string{
 		"mysqldump -h db -uroot -p«S3cr3t#Pw9» shop", "curl -u etl:«Plum» example.com", "-p«S3cr3t#Pw9»",
@@ -184,6 +188,29 @@ func TestRandomNamesShareOneLabel(t *testing.T) {
 		id := "Qx7" + randomID(r, base62, 37)
 		if got := LabelOf(`lock:{"cart":"` + id + `"}`); got != want {
 			t.Errorf("%s has the label %s, want %s", id, got, want)
+		}
+	}
+}
+
+func TestOnlyAMixedSegmentIsMaskedAfterSecretAPIKeyAndPass(t *testing.T) {
+	r := rand.New(rand.NewPCG(seedtest.Seed(t), 0))
+	oneOf := func(all ...string) string { return all[r.IntN(len(all))] }
+	for range 2000 {
+		word := oneOf("secret", "Secret", "SECRET", "apikey", "apiKey", "pass", "db_pass", "dbPass", "bypass", "secrets", "order")
+		small, capital, other := oneOf("", "ab"), oneOf("", "XY"), oneOf("", "7", "#", "$", "-", "_9")
+		pieces := []string{small, capital, other}
+		r.Shuffle(len(pieces), func(i, j int) { pieces[i], pieces[j] = pieces[j], pieces[i] })
+		beginning := "lock:" + oneOf("", "sync:", "map[", "a ") + word + ":"
+		key := beginning + strings.Join(pieces, "") + oneOf("", ":Job7", "/Job7", " user:etl]", "}")
+
+		isSecretWord := !slices.Contains([]string{"bypass", "secrets", "order"}, word)
+		want := key
+		if isSecretWord && !slices.Contains(pieces, "") {
+			want = beginning + fingerprint(key[len(beginning):])
+		}
+		label := LabelOf(key)
+		if MaskName(key) != want || MaskName(want) != want || LabelOf(label) != label {
+			t.Fatalf("%s is shown as %s with the label %s, want %s", key, MaskName(key), label, want)
 		}
 	}
 }
