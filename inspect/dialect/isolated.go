@@ -22,7 +22,7 @@ var dataWords = vocabularyOf("sha commit rev revision fingerprint identity ident
 // read to see if it is isolated.
 func (l *Libraries) MayNameJob(key string) bool {
 	suggestsData := NamedLikeData(key) || cluesOfName(key).has(saysReference|saysSetting) || hasWordOf(key, dataWords)
-	if suggestsData || MatchesAny(l.Data, key) {
+	if suggestsData || MatchesData(l.Data, key) {
 		return false
 	}
 	return !needsLockClue(key) && legible(key)

@@ -31,7 +31,7 @@ func (l *Libraries) TTLOfSiblings(key string) time.Duration {
 		return 0
 	}
 	ttl := l.SiblingTTL(key)
-	if ttl == 0 || MatchesAny(l.Data, key) || needsLockClue(key) {
+	if ttl == 0 || MatchesData(l.Data, key) || needsLockClue(key) {
 		return 0
 	}
 	lastWord := key[len(SiblingPrefix(key)):]

@@ -147,7 +147,7 @@ func (l *Lock) ending(listing *evidence.Listing, h dialect.Holder) (end evidence
 		if listing.Store == dialect.Etcd {
 			name = key[:max(0, strings.LastIndexByte(key, '/'))] // the lock NAME has the key NAME/LEASE
 		}
-		if dialect.MatchesAny(l.Told.data, key) || dialect.MatchesAny(l.Told.data, name) {
+		if dialect.MatchesData(l.Told.data, key) || dialect.MatchesData(l.Told.data, name) {
 			return evidence.Ending{}, fmt.Sprintf("the release would also remove %s, which the data setting in the config marks as data.",
 				dialect.Quote(key))
 		}
@@ -159,9 +159,9 @@ func (l *Lock) ending(listing *evidence.Listing, h dialect.Holder) (end evidence
 func (l *Lock) dataRefusal() string {
 	switch {
 	case l.Told == nil:
-	case dialect.MatchesAny(l.Told.data, l.ID.Key):
+	case dialect.MatchesData(l.Told.data, l.ID.Key):
 		return whyDeclaredData
-	case l.Habits.Store == dialect.Etcd && dialect.MatchesAny(l.Told.data, l.ID.Key+"/"): // as NAME/* does
+	case l.Habits.Store == dialect.Etcd && dialect.MatchesData(l.Told.data, l.ID.Key+"/"): // as NAME/* does
 		return "the data setting in the config marks the keys of this lock as data."
 	}
 	return ""

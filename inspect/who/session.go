@@ -590,7 +590,7 @@ func (r Request) filter() func(key string) bool {
 			return true
 		}
 		isSelected := dialect.MatchesAny(globs, key) || anywhere && dialect.SaysLock(key)
-		if !isSelected || dialect.MatchesAny(r.Data, key) {
+		if !isSelected || dialect.MatchesData(r.Data, key) {
 			return false
 		}
 		_, companion := dialect.LockOf(key)
@@ -603,6 +603,6 @@ func (r Request) follows() func(key string) bool {
 	requested := r.filter()
 	return func(key string) bool {
 		searched := r.Retried && (r.Any || dialect.MatchesAny(r.Globs, key))
-		return searched && !dialect.MatchesAny(r.Data, key) || requested(key)
+		return searched && !dialect.MatchesData(r.Data, key) || requested(key)
 	}
 }

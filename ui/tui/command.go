@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/lockcore/typed"
-	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
@@ -239,7 +239,7 @@ func (a *App) openByName(arg string) cmd {
 		return a.complain("usage: lock NAME (double-quote names with special characters)")
 	}
 	hasName := func(l *inspect.Lock) bool {
-		return diagnosis.StandsFor(name, l.ID.Key) || diagnosis.StandsFor(name, l.Resource)
+		return dialect.StandsFor(name, l.ID.Key) || dialect.StandsFor(name, l.Resource)
 	}
 	for _, o := range slices.Compact(append([]*App{a}, a.onView()...)) {
 		if l := fn.Find(o.shown.Locks, hasName); l != nil {

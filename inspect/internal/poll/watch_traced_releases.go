@@ -29,7 +29,7 @@ func (w *watch) queueTracedReleases() {
 // only by the key's name and by how clients use the key, since it is possible that no poll has ever read the value.
 func (w *watch) isLockWithoutValue(key string) bool {
 	libraries := w.layout.Libraries
-	if libraries == nil || !w.inScope(key) || dialect.MatchesAny(libraries.Data, key) {
+	if libraries == nil || !w.inScope(key) || dialect.MatchesData(libraries.Data, key) {
 		return false
 	}
 	return libraries.Expects(key) || libraries.Suggests(key) || libraries.IsUsed(key)

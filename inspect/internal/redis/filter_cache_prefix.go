@@ -24,7 +24,7 @@ func (s *cacheSample) picks(key string, of *dialect.Libraries) bool {
 		return false
 	}
 	name, isInCache := dialect.CutCachePrefix(key)
-	if !isInCache || dialect.MatchesAny(of.Data, key) {
+	if !isInCache || dialect.MatchesData(of.Data, key) {
 		return false
 	}
 	form, firstWord := formOf(name)

@@ -256,5 +256,5 @@ func (srv *server) namedLikeLock(name string, globs []string, anyName bool) bool
 		return anyName && of.Suggests(name)
 	}
 	_, companion := of.Place(name)
-	return !companion && !dialect.MatchesAny(of.Data, name)
+	return !companion && !dialect.MatchesData(of.Data, name)
 }

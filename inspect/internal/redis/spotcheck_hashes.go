@@ -89,7 +89,7 @@ func (s *hashSearch) listLocks(ctx context.Context, c *cost, names []string) err
 	slices.Sort(names)
 	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool {
 		_, isCompanion := s.of.libraries.Place(name)
-		return isCompanion || !s.isLeftToSearch(name) || dialect.MatchesAny(s.of.libraries.Data, name)
+		return isCompanion || !s.isLeftToSearch(name) || dialect.MatchesData(s.of.libraries.Data, name)
 	})
 	var about []store.Question
 	for most := s.firstChecks(); len(names) > 0 && s.mayQuery(); most = chunk {

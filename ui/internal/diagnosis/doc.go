@@ -42,7 +42,7 @@
 //
 // The other topics each recognise some situations, and word their verdicts and steps:
 //
-//   - name: which locks the user means by a resource's name or by a masked key.
+//   - name: which locks the user means by a resource's name.
 //   - data: keys that may be data instead of locks, and what they store.
 //   - hold: holds that end, expire or overlap, and values that change without a release.
 //   - client: what is known of holders and waiters, such as their commands or a shared proxy.

@@ -26,7 +26,7 @@ func NoKeyForMask(name string) string {
 
 // GlobOfMasked returns the glob with * in place of each mask of a name.
 func GlobOfMasked(name string) string {
-	parts := diagnosis.PlainParts(name)
+	parts := dialect.PlainParts(name)
 	for i, part := range parts {
 		parts[i] = QuoteGlob(part)
 	}
@@ -66,12 +66,21 @@ func (f *Factory) unmaskGlobs(ctx context.Context, globs []string) []string {
 
 // FindKey returns the stored key that a masked name stands for, or "" if there is none. Any other name is returned as
 // it is, without a query. The error says that the key may be on a server that could not be searched.
-func (f *Factory) FindKey(ctx context.Context, name string) (key string, failure error) {
+func (f *Factory) FindKey(ctx context.Context, name string) (string, error) {
 	if !dialect.IsMaskedName(name) {
 		return name, nil
 	}
+	return f.findKey(ctx, name, false)
+}
+
+// FindOtherKey is [Factory.FindKey] for a masked name, and ignores a key that has this very name.
+func (f *Factory) FindOtherKey(ctx context.Context, name string) (string, error) {
+	return f.findKey(ctx, name, true)
+}
+
+func (f *Factory) findKey(ctx context.Context, name string, onlyOther bool) (key string, failure error) {
 	for _, d := range f.Deployments() {
-		key, err := d.scanForKey(ctx, name)
+		key, err := d.scanForKey(ctx, name, onlyOther)
 		if key != "" {
 			return key, nil
 		}
@@ -97,10 +106,11 @@ func (f *Factory) FindRecordedKey(ctx context.Context, in Connections, name stri
 }
 
 // scanForKey reads no value in Redis, so that each lock keeps the idle time that shows its age.
-func (f *Factory) scanForKey(ctx context.Context, name string) (string, error) {
+func (f *Factory) scanForKey(ctx context.Context, name string, onlyOther bool) (string, error) {
 	scanning, stop := context.WithCancel(ctx)
 	defer stop()
 	search := f.newKeySearch(name, stop)
+	search.onlyOther = onlyOther
 
 	own := f.ForOwnScope()
 	own.exporter = nil
@@ -122,7 +132,7 @@ func (f *Factory) scanForKey(ctx context.Context, name string) (string, error) {
 	if err := own.preconnect(c); err != nil {
 		return "", err
 	}
-	if keyExists(ctx, c.Nodes, name) { // a key may only look masked, as one with the digest of an image does
+	if !onlyOther && keyExists(ctx, c.Nodes, name) { // a key may only look masked, as one with a short digest does
 		return name, nil
 	}
 
@@ -141,6 +151,8 @@ type keySearch struct {
 	forms []string
 	// stop is called once no better key can follow.
 	stop func()
+	// onlyOther leaves out the key that has the masked name itself.
+	onlyOther bool
 
 	mu    sync.Mutex
 	found []string // by form
@@ -163,8 +175,8 @@ func (s *keySearch) glob() string {
 }
 
 func (s *keySearch) add(key string) {
-	form := slices.IndexFunc(s.forms, func(name string) bool { return diagnosis.StandsFor(name, key) })
-	if form < 0 {
+	form := slices.IndexFunc(s.forms, func(name string) bool { return dialect.StandsFor(name, key) })
+	if form < 0 || s.onlyOther && key == s.forms[0] {
 		return
 	}
 	s.mu.Lock()

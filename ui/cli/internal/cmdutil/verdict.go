@@ -59,5 +59,5 @@ func dated(at, now time.Time) text.Safe {
 
 // isExempt reports whether this run's settings rule out an alarm, which those of the earlier run did not.
 func (f *Factory) isExempt(l *inspect.Lock) bool {
-	return l.Muted || l.Stated != nil || dialect.MatchesAny(f.Settings.Look.Data, l.ID.Key)
+	return l.Muted || l.Stated != nil || dialect.MatchesData(f.Settings.Look.Data, l.ID.Key)
 }

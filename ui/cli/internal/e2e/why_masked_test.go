@@ -86,3 +86,16 @@ func TestAHolderExtendsAndUnlocksByAMaskedName(t *testing.T) {
 		harness.WantCode(t, s.Run(command, dialect.MaskName(loggedLock), "--token", token), exit.OK)
 	}
 }
+
+func TestAMaskedNameUnderDataProtectsItsKey(t *testing.T) {
+	t.Parallel()
+	s := siteOfTwoTenants(t)
+	config := harness.WriteConfig(t, "[profile.app]\ndata = ['"+dialect.MaskName(loggedLock)+"']\n")
+	for key, code := range map[string]int{loggedLock: exit.Refused, otherTenantsLock: exit.OK} {
+		e := s.Run("release", key, "--force", "--config", config, "--profile", "app", "--node", s.URLs[0])
+		harness.WantCode(t, e, code)
+		if (s.Stored(1, key) == "") != (code == exit.OK) {
+			t.Errorf("%s: %+v", key, e)
+		}
+	}
+}

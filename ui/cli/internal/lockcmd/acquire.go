@@ -84,6 +84,13 @@ func acquire(ctx context.Context, f *cmdutil.Factory, resource string, l Lease) 
 	if err := locker.checkIndependent(ctx); err != nil {
 		return err
 	}
+	warning, err := locker.refuseMasked(ctx, f, resource)
+	if err != nil {
+		return err
+	}
+	if warning != "" {
+		f.Warnf("%s", warning)
+	}
 
 	// No watchdog: the lock has to outlive this program, which then cannot renew
 	// it.

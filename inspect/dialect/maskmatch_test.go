@@ -1,12 +1,10 @@
-package diagnosis
+package dialect
 
 import (
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"dlock/inspect/dialect"
 )
 
 func TestAMaskedNameStandsForItsKeyAndForNoOther(t *testing.T) {
@@ -17,7 +15,7 @@ func TestAMaskedNameStandsForItsKeyAndForNoOther(t *testing.T) {
 	anyKey := rapid.Map(rapid.SliceOfN(segment, 1, 6), func(segments []string) string { return strings.Join(segments, ":") })
 	rapid.Check(t, func(t *rapid.T) {
 		key, other := anyKey.Draw(t, "key"), anyKey.Draw(t, "other")
-		name := dialect.MaskName(key)
+		name := MaskName(key)
 		if !StandsFor(name, key) || StandsFor(name, other) != (other == key) || StandsFor(name, key+"x") {
 			t.Fatalf("%q is the mask of %q, and not of %q", name, key, other)
 		}
@@ -30,8 +28,24 @@ func TestAMaskedNameStandsForItsKeyAndForNoOther(t *testing.T) {
 }
 
 func TestTheMaskOfAnotherVersionLeadsToItsKey(t *testing.T) {
-	name := "lock:" + dialect.Mask("nightly") + ":" + dialect.Mask("eu:west") + ":end"
+	name := "lock:" + Mask("nightly") + ":" + Mask("eu:west") + ":end"
 	if !StandsFor(name, "lock:nightly:eu:west:end") || StandsFor(name, "lock:nightly:eu:east:end") {
 		t.Error(name)
+	}
+}
+
+func TestAMaskedNameAmongTheGlobsForDataMatchesOnlyItsKeys(t *testing.T) {
+	const mail, class, session = "lock:mail:jane@example.com", `lock:App\Sync[pw=Plum]`, "lock:session:k3Jd9sLq2mZx8VbN4tYw7RcE"
+	for _, c := range []struct{ glob, key, other string }{
+		{"lock:mail:*", mail, session},
+		{MaskName(mail), mail, "lock:mail:joe@example.com"},
+		{MaskName(mail), MaskName(mail), mail + ":7"},
+		{MaskName(class), class, `lock:App\Sync[pw=Pear]`},
+		{globbed(MaskName(class)), class, `lock:App\Sync[pw=Pear]`},
+		{MaskName(session) + ":*", session + ":cart", session + "x:cart"},
+	} {
+		if !MatchesData([]string{c.glob}, c.key) || MatchesData([]string{c.glob}, c.other) {
+			t.Errorf("%s must match %s, and not %s", c.glob, c.key, c.other)
+		}
 	}
 }
