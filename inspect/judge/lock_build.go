@@ -19,6 +19,7 @@ func (c *Case) fill() {
 	l.ID = c.id
 	l.Resource = cmp.Or(strings.TrimPrefix(c.id.Key, c.Prefix), c.id.Key)
 	l.Stated = c.stated
+	l.MayBeStated = dialect.MatchesAny(c.MaskedScopes, c.id.Key)
 	l.State = v.State
 	l.Expiry = v.Expiry
 	l.Votes = Votes{Need: c.Quorum, Agree: v.Agree, Of: len(c.ballots)}

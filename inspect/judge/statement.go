@@ -14,7 +14,7 @@ import (
 )
 
 // This file says which of the user's statements applies to a key. statement_hold.go has what follows for a hold, and
-// statement_leader.go for a missing leader.
+// statement_leader.go for a missing leader. statement_masked.go is about those whose glob is masked.
 
 // AnyLength is the [Statement.MaxHold] of locks for which a hold of any length is normal.
 const AnyLength = holds.AnyLength

@@ -16,6 +16,7 @@ type Rules struct {
 	EventRing             int
 	LocksElsewhere        map[string]bool // the keys that Config.WatchedElsewhere names in full
 	Statements            Statements
+	MaskedScopes          []string // see [Statements.MaskedScopes]
 	// Libraries decide which keys are locks; nil means that all are.
 	Libraries *dialect.Libraries
 	// Data has the globs of keys that the user has declared data. On Redis, Libraries apply them.

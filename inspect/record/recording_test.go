@@ -276,6 +276,7 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Groups[0].Recent, s.Endings = nil, nil                         // the totals and P50 follow from them
 	s.Groups[0].Evidence = recordedEvidence(s.Groups[0].Evidence)    // the verdicts are recorded instead
 	s.Groups[0].Election.LastPolled = time.Time{}                    // a replay learns nothing
+	l.MayBeStated, s.MaskedScopes = false, nil                       // only a release needs them
 	s.Leaders[0].Unwatched = 0                                       // only another process's leaders have it
 
 	// These qualify the verdict of a live run. A replay has the events and the statistics of the groups instead.

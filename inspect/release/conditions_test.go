@@ -368,3 +368,23 @@ func TestAnOverdueLockIsSentToAWatchOnlyIfThatWouldHelp(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAReleaseThatFollowsStatementsSparesALockThatAMaskedOneMayCover(t *testing.T) {
+	l := stored{key: "a", token: unique, expires: start.Add(time.Hour)}.read(start)
+	*l = l.SeenFrom(start.Add(-time.Hour))
+	l.Findings = []inspect.Finding{{ID: evidence.FindingOverdue}}
+	l.MayBeStated = true
+	for c, want := range map[Conditions]Reason{
+		{Overdue: true}:                            MayBeStated,
+		{Overdue: true, HeldFor: time.Minute}:      MayBeStated,
+		{Overdue: true, Insists: true}:             MayBeStated,
+		{HeldFor: time.Minute, SparesStated: true}: MayBeStated,
+		{HeldFor: time.Minute}:                     Selected,
+		{Named: true}:                              Selected,
+	} {
+		checked, excluded := c.Check(l, l.Owners[0], start), c.Exclusion(l, nil, start)
+		if checked != want || excluded != want {
+			t.Errorf("%+v: reasons %d and %d, want %d", c, checked, excluded, want)
+		}
+	}
+}

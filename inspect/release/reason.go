@@ -22,6 +22,7 @@ const (
 	ExpiresFirst // it may be old enough, but expires before a Watch would end
 	Unprovable   // it may be old enough, but a Watch cannot prove that
 	StatedLonger // see Conditions.SparesStated
+	MayBeStated  // a masked statement may allow a longer hold
 	Renewed
 	OwnerRunning  // its holder was seen running during the watch
 	Estimated     // it is overdue only by an estimate of its age

@@ -99,7 +99,7 @@ func TestXOnTheRowOfALargeLeakOpensTheReleaseThatItsPanelAdvises(t *testing.T) {
 	}
 }
 
-func TestXOnTheRowOfALeakLeavesOutALockWithALongerStatedLimit(t *testing.T) {
+func TestXOnTheRowOfALeakLeavesOutALockWhoseStatedLimitMayBeLonger(t *testing.T) {
 	t.Parallel()
 	snap := shop(1000, 0)
 	for _, l := range snap.Locks[1:22] {
@@ -118,6 +118,13 @@ func TestXOnTheRowOfALeakLeavesOutALockWithALongerStatedLimit(t *testing.T) {
 	}
 	opened(nil).mustShow("Reading 21 locks")
 	opened(&inspect.Statement{Glob: snap.Locks[21].ID.Key, MaxHold: 2 * time.Hour}).mustShow("Reading 20 locks")
+
+	snap.Locks[21].MayBeStated = true
+	opened(nil).mustShow("Reading 20 locks")
+	for _, l := range snap.Locks[1:22] {
+		l.MayBeStated = true
+	}
+	opened(nil).mustShow("left out 21 locks, each for this reason: a masked statement")
 }
 
 func TestReleaseOwnerSelectsLikeTheCommandLine(t *testing.T) {

@@ -43,6 +43,8 @@ type Inspector struct {
 	hung       hungServers
 	polled     polledSamples
 
+	maskedScopes []string // see [judge.Statements.MaskedScopes]
+
 	refresh chan struct{} // requests an immediate poll
 	nudge   chan struct{} // ends a Watch's pause, as when a Get has read a changed value
 	changed chan struct{} // the interval was changed
@@ -60,6 +62,7 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 		deployment: d, config: c, quorum: 1, now: now, slept: store.Slept, interval: c.Interval,
 		refresh: make(chan struct{}, 1), nudge: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
+	i.maskedScopes = c.Statements.MaskedScopes(c.MaskedStatements)
 	i.all.Store(c.All)
 	i.hung.timedOut = make(map[string]time.Time)
 	i.throttle.slots = make(chan struct{}, maxSending)
@@ -90,6 +93,7 @@ func (i *Inspector) newHistory() *judge.History {
 		LocksElsewhere: wholeKeys(c.WatchedElsewhere),
 		Muted:          c.Muted,
 		Statements:     c.Statements,
+		MaskedScopes:   i.maskedScopes,
 	})
 }
 

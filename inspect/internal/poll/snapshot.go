@@ -65,6 +65,7 @@ func (in *inspection) compose() draft {
 	in.history.FollowQuorum(&p.Snapshot)
 	in.history.ShowGroups(&p.Snapshot)
 	p.Statements = i.config.Statements
+	p.MaskedScopes = i.maskedScopes
 	if in.purpose != forGet {
 		in.history.ShowEvents(&p.Snapshot)
 		in.leaders.Show(&p.Snapshot)

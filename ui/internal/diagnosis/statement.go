@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
@@ -173,7 +174,14 @@ func (c explainedLock) matchesOtherLimits(glob string) bool {
 		return releasing.MayOutlast(&other, age) && dialect.GlobMatches(glob, cmp.Or(name, other.Glob))
 	}
 	mayOutlast := func(s *inspect.Statement) bool { return releasing.MayOutlast(s, age) }
-	return slices.ContainsFunc(c.Snapshot.Statements, exemptsSome) || matchesLock(mayOutlast)
+	return slices.ContainsFunc(c.Snapshot.Statements, exemptsSome) || matchesLock(mayOutlast) || c.mayMatchMasked(glob)
+}
+
+// mayMatchMasked reports whether a glob may match a key to which a masked statement applies.
+func (c explainedLock) mayMatchMasked(glob string) bool {
+	return slices.ContainsFunc(c.Snapshot.MaskedScopes, func(scope string) bool {
+		return strings.HasPrefix(scope, plainPrefix(glob)) || strings.HasPrefix(glob, plainPrefix(scope))
+	})
 }
 
 // endLeakWithOtherLimits returns the steps for a leak for which [explainedLock.matchesOtherLimits] is true. They
@@ -186,6 +194,10 @@ func (c explainedLock) endLeakWithOtherLimits(glob string) []Step {
 	rest := Step{
 		Kind:   StepFix,
 		Advice: "Other locks that match " + text.Name(glob) + " may be held for longer, so release the leaked ones by their keys.",
+	}
+	if c.Lock.MayBeStated {
+		rest.Advice = "A masked statement may allow these locks a longer hold. " +
+			"State its real glob, or release the leaked ones by their keys."
 	}
 	return append([]Step{rest}, c.release()...)
 }

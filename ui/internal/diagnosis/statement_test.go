@@ -1,10 +1,12 @@
 package diagnosis
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/judge"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 )
@@ -91,6 +93,29 @@ func TestTheReleaseOfALeakTakesNoLockThatIsStatedToLastLonger(t *testing.T) {
 				w.SparesStated = true
 				wantIn(t, flat(w.Explain(*survey.Problems[0]).Steps...), "--if-held-for 1m --watch")
 			})
+		}
+	}
+}
+
+func TestTheReleaseOfALeakTakesNoLockThatAMaskedStatementMayCover(t *testing.T) {
+	for scope, want := range map[string][]string{
+		"lock:order:*":    {"State its real glob", "!--match"},
+		"lock:*":          {"State its real glob", "!--match"},
+		"lock:order:eu:*": {"by their keys", "!masked", "!--match"},
+		"lock:export:*":   {"--if-held-for 1m --watch", "!masked"},
+	} {
+		s := diagnosistest.New()
+		s.MaskedScopes = []string{scope}
+		leak := assessment{Status: inspect.Status{Name: inspect.StatusLeak}, Conclusion: judge.SeemsFaulty}
+		s.Add("lock:order:1", leak).MayBeStated = dialect.GlobMatches(scope, "lock:order:1")
+		survey := surveyOf(s, 14*time.Second)
+		wantIn(t, flat(survey.writer().Explain(*survey.Problems[0]).Steps...), want...)
+
+		w := survey.writer()
+		w.SparesStated = true
+		short := string(w.Explain(*survey.Problems[0]).Steps[0].Short)
+		if strings.Contains(short, "real glob") != survey.Problems[0].Lock.MayBeStated {
+			t.Errorf("under %s, the view advises %q", scope, short)
 		}
 	}
 }

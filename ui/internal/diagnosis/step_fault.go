@@ -118,12 +118,16 @@ func (c explainedLock) endLeak() []Step {
 		return []Step{{Kind: StepFix, Advice: advice, Short: short, Background: advice}}
 	}
 	lead := "This watches them for " + text.Clean(c.OverdueAge()) + ", lists those that stay, and asks:"
+	short := text.Safe("Check that their holders are gone")
+	if c.Lock.MayBeStated { // the release leaves such locks out
+		short = "State the masked statement's real glob, check that their holders are gone"
+	}
 	return []Step{{
 		Kind:       StepReleaseLeak,
 		Advice:     advice,
 		Commands:   releases.Commands,
 		Lead:       lead,
-		Short:      "Check that their holders are gone",
+		Short:      short,
 		Background: advice,
 	}}
 }

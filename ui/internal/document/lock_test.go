@@ -19,6 +19,7 @@ import (
 // An entry covers the fields below it.
 var omitted = map[string]string{
 	"ID.DB":               "a document is about one database",
+	"MayBeStated":         "only a release needs it",
 	"OnlyFound":           "the member of the document that has the lock says that",
 	"Anonymous":           ofLibrary,
 	"WaitersAreProcesses": ofLibrary,

@@ -1,8 +1,10 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,6 +17,7 @@ import (
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/cli/internal/exported"
 )
 
 const (
@@ -146,6 +149,48 @@ func TestACommandSaysThatItLacksAMaskedStatement(t *testing.T) {
 	harness.WantOnEitherStream(t, laptop.Run("get", "lock:shard:1", "--exporter", address), "its stated limit is 1h", warning)
 	harness.WantOnEitherStream(t, laptop.Run("ls", "--exporter", address), "!leader")
 	harness.WantOnEitherStream(t, laptop.Run("ls", "--exporter", address, "--leader="+secretGlob+"=1"), "!"+warning)
+
+	// The exporter's leader applies beside the command's limit for the same glob.
+	harness.WantOnEitherStream(t, laptop.Run("ls", "--exporter", address, "--max-hold="+secretGlob+"=1h"), "leader", "!"+warning)
+	for _, copied := range []string{"--leader=%s=1", "--max-hold=%s=1h"} {
+		e := laptop.Run("ls", "lock:sync:*", "--fail-on", "problem", "--exporter", address, fmt.Sprintf(copied, dialect.MaskGlob(secretGlob)))
+		harness.WantCode(t, e, exit.Incomplete)
+		harness.WantOnEitherStream(t, e, warning, "real glob", "!leader")
+	}
+}
+
+func TestIfOverdueSparesTheKeysThatAMaskedStatementMayCover(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	const glob = "lock:export:ops@example.com:*"
+	const running, leaked, elsewhere = "lock:export:ops@example.com:7", "lock:export:acme", "lock:import:acme"
+	address, stop := startExporter(t, laptopOf(s).Env(), "--max-hold=lock:*=1h", "--max-hold="+glob+"=3h")
+	exporter := replying(t, bodyOf(t, address+"/locks?"+exported.FormParameter+"="+exported.ShortForm))
+	stop() // its reads would reset the idle times
+	for _, key := range []string{running, leaked, elsewhere} {
+		s.SetSeen(key, uuid.NewString(), time.Hour)
+	}
+	wantLeft := func(code int, left []string, args ...string) harness.Result {
+		t.Helper()
+		e := s.Run(append([]string{"release", "--if-overdue", "--yes", "--exporter", exporter}, args...)...)
+		harness.WantCode(t, e, code)
+		for _, key := range []string{running, leaked, elsewhere} {
+			if (s.Stored(1, key) != "") != slices.Contains(left, key) {
+				t.Errorf("%q must leave %q: %+v", args, left, e)
+			}
+		}
+		return e
+	}
+
+	copied := "--max-hold=" + dialect.MaskGlob(glob) + "=3h"
+	for _, args := range [][]string{
+		{"--match", "lock:*"}, {running}, {"--match", "lock:*", copied},
+		{"--match", "lock:*", copied, "--max-hold=lock:*=1h", "--exporter", "none"},
+	} {
+		e := wantLeft(exit.Incomplete, []string{running, leaked}, args...)
+		harness.WantOnEitherStream(t, e, "a masked statement may allow a longer hold", "--max-hold")
+	}
+	wantLeft(exit.OK, []string{running}, "--match", "lock:*", "--max-hold="+glob+"=3h")
 }
 
 func TestAReportHasNoAddressAndNoValueUnderASecretsName(t *testing.T) {

@@ -12,7 +12,8 @@ import (
 // AddTo makes an inspector of the same servers start with the evidence. Its own statements win.
 func (e *Evidence) AddTo(c *inspect.Config, now func() time.Time) {
 	own := len(c.Statements)
-	c.Statements = c.Statements.With(e.statements)
+	c.Statements = e.withUnmasked(c.Statements).With(e.statements)
+	c.MaskedStatements = e.masked
 	c.Statements = c.Statements[:min(len(c.Statements), max(own, inspect.MaxStatements))]
 	c.StuckAfter = cmp.Or(e.StuckAfter, c.StuckAfter)
 	c.FirstKeys = e.firstKeys
@@ -20,6 +21,20 @@ func (e *Evidence) AddTo(c *inspect.Config, now func() time.Time) {
 	if e.isOfRedis() {
 		c.WatchedElsewhere = e.globs
 	}
+}
+
+// withUnmasked adds to a command's statements the exporter's masked ones whose real globs it has, since it may have
+// stated only the limit or only the leaders. It drops the copies of their masks, whose leaders would seem to be missing.
+func (e *Evidence) withUnmasked(own inspect.Statements) inspect.Statements {
+	own = slices.Clone(own)
+	for _, theirs := range e.masked {
+		own = slices.DeleteFunc(own, func(s inspect.Statement) bool { return s.Glob == theirs.Glob })
+		theirs.Glob = own.RealGlob(theirs.Glob)
+		if theirs.Glob != "" {
+			own = own.With(inspect.Statements{theirs})
+		}
+	}
+	return own
 }
 
 // AddAgesTo is [Evidence.AddTo] without the statements and globs, which can make a key count as a lock.
@@ -70,7 +85,8 @@ func (m informedMemory) Leaders() []inspect.Leadership {
 func (r *Reply) Outdates(earlier *Evidence) bool {
 	return !slices.ContainsFunc(r.deployments, func(e *Evidence) bool {
 		hasSameScope := e.name == earlier.name && slices.Equal(e.ownGlobs, earlier.ownGlobs)
-		hasSameRules := e.ownStuckAfter == earlier.ownStuckAfter && slices.Equal(e.statements, earlier.statements)
+		hasSameStatements := slices.Equal(e.statements, earlier.statements) && slices.Equal(e.masked, earlier.masked)
+		hasSameRules := e.ownStuckAfter == earlier.ownStuckAfter && hasSameStatements
 		hasCaughtUp := earlier.isIncomplete && !e.isIncomplete
 		return hasSameScope && hasSameRules && !hasCaughtUp
 	})

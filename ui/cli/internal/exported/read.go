@@ -14,7 +14,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/agecache"
-	"dlock/inspect/dialect"
 	"dlock/inspect/textfile"
 	"dlock/ui/internal/document"
 )
@@ -63,6 +62,8 @@ type Evidence struct {
 	groups     inspect.Groups
 	statements inspect.Statements
 	leaders    agecache.SeenLeaders
+	// masked has the statements whose globs are masked, which statements lacks.
+	masked inspect.Statements
 	// globs say where the exporter finds locks.
 	globs []string
 	// firstKeys are those of its worst locks.
@@ -242,7 +243,8 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 	}
 
 	// A masked glob matches no key, so its leader would seem to be missing.
-	e.statements = slices.DeleteFunc(e.statements, func(s inspect.Statement) bool { return dialect.IsMaskedName(s.Glob) })
+	e.masked = slices.DeleteFunc(slices.Clone(e.statements), func(s inspect.Statement) bool { return !s.IsMasked() })
+	e.statements = slices.DeleteFunc(e.statements, inspect.Statement.IsMasked)
 	e.Sightings = d.sightings()
 
 	if len(d.Match) > 2*inspect.MaxStatements { // it scans for its statements too

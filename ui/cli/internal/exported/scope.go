@@ -36,10 +36,10 @@ func (e *Evidence) takeGlobs(match []string) {
 
 // CheckMasked returns an error if the exporter has masked a statement that a command does not have itself.
 func (e *Evidence) CheckMasked(own inspect.Statements) error {
-	for _, theirs := range e.Sightings.Statements {
-		isSame := func(s inspect.Statement) bool { return dialect.MaskGlob(s.Glob) == theirs.Glob }
-		if dialect.IsMaskedName(theirs.Glob) && !slices.ContainsFunc(own, isSame) {
-			return fmt.Errorf("masks its statement about %s; to check it here, add it to your profile", text.Name(theirs.Glob))
+	for _, theirs := range e.masked {
+		if own.RealGlob(theirs.Glob) == "" {
+			return fmt.Errorf("masks its statement about %s; to check it here, add it to your profile with its real glob",
+				text.Name(theirs.Glob))
 		}
 	}
 	return nil

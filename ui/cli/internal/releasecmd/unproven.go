@@ -21,6 +21,8 @@ type unprovenLocks struct {
 	groups inspect.Groups // empty during a search
 	// A later pass takes the pending locks, and counts them again if they stay.
 	final, pending shortfalls
+	// lacksStatement says that an overdue lock was kept for a masked statement, which no watch can replace.
+	lacksStatement bool
 }
 
 // shortfalls sums up the [release.Shortfall] of some locks.
@@ -45,6 +47,10 @@ func (u *unprovenLocks) beginPass(r *releaser) {
 
 // add takes a lock that is left out, and reports whether it looks old enough. u may be nil.
 func (u *unprovenLocks) add(l *inspect.Lock, why release.Reason) bool {
+	if u != nil && why == release.MayBeStated {
+		u.lacksStatement = true
+		return true
+	}
 	if u == nil || !why.Undecided() {
 		return false
 	}
@@ -74,6 +80,9 @@ func (u *unprovenLocks) add(l *inspect.Lock, why release.Reason) bool {
 // reportUnproven follows the last pass, and returns the exit code for those locks.
 func (r *releaser) reportUnproven() int {
 	all := r.unproven.final.plus(r.unproven.pending)
+	if all.locks == 0 && r.unproven.lacksStatement {
+		return exit.Incomplete // the reason was printed with the locks
+	}
 	if all.locks == 0 {
 		return exit.OK
 	}
