@@ -104,10 +104,8 @@ func (w *serverWatch) run() {
 	}()
 
 	lastContact := time.Now()
-	// Only a lease that is still valid makes it urgent.
-	mayHaveLease := func() bool { return time.Since(lastContact) < max(l.cfg.ttl, time.Duration(l.longest.Load())) }
-	isUrgent := func() bool { return mayHaveLease() && l.handovers.hasTokens() }
 	for isFirst := true; ; isFirst = false {
+		isUrgent := w.urgencyAfter(lastContact)
 		wasPrimary, err := w.connect(ctx, client, isFirst, isUrgent)
 		if isClientClosed(err) {
 			return
@@ -120,7 +118,7 @@ func (w *serverWatch) run() {
 			w.handleLoading(ctx, isUrgent())
 		}
 
-		if !mayHaveLease() || err != nil && !mayPass(err) {
+		if !w.mayHaveLease(lastContact) || err != nil && !mayPass(err) {
 			w.server.need.setWatched(false)
 			err = l.sleep(ctx, pingAfter)
 		} else {
@@ -130,6 +128,19 @@ func (w *serverWatch) run() {
 			return
 		}
 	}
+}
+
+// mayHaveLease reports whether a lease from the last contact with the server can still be valid.
+func (w *serverWatch) mayHaveLease(lastContact time.Time) bool {
+	l := w.server.locker
+	return time.Since(lastContact) < max(l.cfg.ttl, time.Duration(l.longest.Load()))
+}
+
+// urgencyAfter returns a [node.DedicatedOptions.IsUrgent]. That has its own copy of lastContact, since the dial
+// that replaces a late connection calls it on another goroutine, even after the connection has ended.
+func (w *serverWatch) urgencyAfter(lastContact time.Time) func() bool {
+	l := w.server.locker
+	return func() bool { return w.mayHaveLease(lastContact) && l.handovers.hasTokens() }
 }
 
 // connect watches on one connection. It reports whether that has led to the primary.
