@@ -82,3 +82,8 @@ func (s *singleServer) standIn() *node.DedicatedConn {
 	}
 	return t
 }
+
+// checkPool is for when a new connection to node i has replaced a lost one, since the pool's may be lost too.
+func (l *Locker) checkPool(ctx context.Context, i int) {
+	l.background.Go(func() { node.DriverOf(l.voters[i].Node).RetirePoolIfDead(ctx) })
+}

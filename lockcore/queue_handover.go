@@ -207,7 +207,13 @@ func (l *Locker) listen(ctx context.Context, i int, server subscriber, ready *at
 		// The program's dialer may heed no context, and must not hold up Close.
 		deliveries = detached(ctx, deliveries)
 	}
+	wasSubscribed := false
 	for d := range deliveries {
+		if d.subscribed && wasSubscribed && l.single == nil { // a single server has its watch for this
+			l.checkPool(ctx, i)
+		}
+		wasSubscribed = wasSubscribed || d.subscribed
+
 		if d.message == nil {
 			ready.Store(d.subscribed)
 		} else if g := l.voters[i].restartGuard; g == nil || g.trusted() {

@@ -91,7 +91,7 @@ func (l *Locker) subscriptionYield() node.Yield {
 	if len(l.voters) > 1 {
 		return node.Yield{Longest: time.Minute, Offer: 1200 * time.Millisecond}
 	}
-	return node.Yield{Longest: 10 * time.Second}
+	return node.Yield{Longest: 10 * time.Second, HasWaiter: l.single.hasWaiter}
 }
 
 // receive reads one PubSub, which reconnects by itself after an isolated error.

@@ -141,6 +141,15 @@ var safeguards = map[string]struct {
 	"unsubscribed waiter":        {single: true, play: waiterLacksItsSubscription},
 	"unwatched and unsubscribed": {single: true, play: emptyRestartWithoutAWatch},
 
+	"deferred waiter":       {single: true, play: waitersStarveAfterAStall},
+	"subscription for none": {single: true, play: holderSubscribesBesideItsStandIn},
+	"dead pool":             {single: true, play: deadPoolStopsAHolder},
+	"dead Redlock pools":    {play: deadPoolStopsAHolder},
+	"untested pool":         {single: true, play: stallCostsThePool},
+	"busy pool":             {single: true, play: busyServerCostsThePool},
+	"lone connection":       {single: true, play: poolCheckDialsForASmallPool},
+	"dialing pool":          {single: true, play: poolCheckWastesAHandshake},
+
 	"silent watch":                 {single: true, play: emptyRestart},
 	"emptied at review only":       {single: true, play: emptiedServerAwaitsAReview},
 	"old is new":                   {single: true, play: emptyRestartLongAgo},

@@ -192,6 +192,9 @@ func (w *serverWatch) watchOn(ctx context.Context, t *node.DedicatedConn, isFirs
 	s.need.setWatched(true)
 
 	w.giveWayIfCrowded(t)
+	if !isFirst {
+		s.locker.checkPool(ctx, 0)
+	}
 	keys := w.keys.trackOn(t, &s.renewals)
 	tick := time.NewTicker(pingAfter)
 	defer tick.Stop()

@@ -28,9 +28,16 @@ func (n *subscriptionNeed) isNeeded(failedAt time.Time) bool {
 	if isWatchUnaware {
 		return true
 	}
-	last := n.queuedAt.Load()
-	return !n.isWatched.Load() || last != nil && time.Since(*last) < 2*longestPoll
+	return !n.isWatched.Load() || n.hasWaiter()
 }
+
+func (n *subscriptionNeed) hasWaiter() bool {
+	last := n.queuedAt.Load()
+	return last != nil && time.Since(*last) < 2*longestPoll
+}
+
+// hasWaiter reports whether an acquisition wants to queue. s may be nil.
+func (s *singleServer) hasWaiter() bool { return s != nil && s.need.hasWaiter() }
 
 // requestSubscription is for an acquisition that wants to queue.
 func (s *singleServer) requestSubscription() {

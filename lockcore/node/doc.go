@@ -33,7 +33,7 @@
 //   - url: the URLs that dlock accepts, also as other tools write them.
 //   - dial, tls: how a connection is opened, directly or through a tunnel.
 //   - reconnect: how a node connects again. It has the TLS dialer and its probe, overlapping dials, and the
-//     connections after a primary's demotion.
+//     connections after a primary's demotion or a silent drop.
 //   - dedicated: connections outside the pool, such as one that has sent WATCH.
 //   - driver: the go-redis client, its hooks, and the limits on replies.
 //   - borrow: a node on a client that the program already has, see [FromClient].

@@ -18,14 +18,16 @@ import (
 //     The subscription to a single server tries until the watch reconnects, and then dials only when it is needed.
 //   - If a dial of the watch gets no reply, another is added every 100 ms (reconnect_overlap.go).
 //   - When a primary has become a replica, its connections are retired, so the next request dials
-//     (reconnect_demotion.go).
+//     (reconnect_demotion.go). So are those of a pool that is silent while a new connection replies
+//     (reconnect_deadpool.go).
 //   - After a TLS connection has failed, only one setup runs at a time. If that setup gets no reply, a holder begins
 //     another after 1 s, and other programs after 3 s (reconnect_state.go).
 //   - If the server may just have a queue of handshakes, a holder sends a probe instead of that second setup. It begins
 //     the setup once the probe shows that the first connection is lost (reconnect_probe.go), or before its lease runs
 //     short. On a slow server, the same holds for a connection whose reply is late (reconnect_latereply.go).
 //   - After a TLS connection has failed, the watch connects before the pool. If the server was slow to reply, the
-//     watch's connection carries the pool's requests for up to a minute (reconnect_standin.go).
+//     watch's connection carries the pool's requests for up to a minute (reconnect_standin.go). A waiter's
+//     subscription does not wait for that time to end.
 
 // A TLS handshake costs a server as much as hundreds of commands. If clients abandon every slow handshake and begin
 // another, a restarted server does nothing but handshakes. So one [tlsDialer] makes all TLS connections of a node to

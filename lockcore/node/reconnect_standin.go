@@ -64,6 +64,9 @@ func (d *Driver) defersToDedicated(ctx context.Context, dialer *tlsDialer) bool 
 	if d.standIn.connecting.Load() > 0 && n.IsInDoubt() {
 		return true
 	}
+	if isForWaiter(ctx) { // a stand-in carries no subscription, and a release skips each waiter that has none
+		return false
+	}
 	s := d.standIn.current.Load()
 	return s.isUsable() && s.poolWaits.Err() == nil
 }

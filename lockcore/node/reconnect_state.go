@@ -73,6 +73,8 @@ type Yield struct {
 	Longest time.Duration
 	// Offer is how long the pool may take the dial's connection before the dial does.
 	Offer time.Duration
+	// HasWaiter reports whether a waiter needs the connection to get its turn. It may be nil.
+	HasWaiter func() bool
 }
 
 type yieldingKey struct{}
@@ -82,6 +84,12 @@ type yieldingKey struct{}
 // connections are queued, so more handshakes at that moment would make the holders' renewals time out.
 func Yielding(ctx context.Context, y Yield) context.Context {
 	return context.WithValue(ctx, yieldingKey{}, y)
+}
+
+// isForWaiter reports whether a waiter needs the dial with the context ctx.
+func isForWaiter(ctx context.Context) bool {
+	yield, _ := ctx.Value(yieldingKey{}).(Yield)
+	return yield.HasWaiter != nil && yield.HasWaiter()
 }
 
 // currentState locks d.mu and returns the state. A nil dialer, as for a node without TLS, reports serverHealthy.
