@@ -27,7 +27,8 @@
 //     turning a lock's fields into the input of package holds.
 //   - waiter: polling clients, queues and starvation.
 //   - finding: the rules and texts of the findings about locks. [Finding.Confirmed] says how certain one is.
-//   - status: a lock's most important condition, such as BLOCKING, and its [Assessment].
+//   - status: a lock's most important condition, such as BLOCKING, whether that is a problem, and its [Assessment].
+//     Only this package builds a [Status]. An [Inquiry] has all that dlock why decides differently.
 //   - alarm: when an alarm starts and ends, and which of several locks has it.
 //
 // The other topics:

@@ -208,8 +208,9 @@ func (c *Case) finding(r *rule) Finding {
 		f.RenewalsStopped = c.retakenDespiteRenewals()
 	case evidence.FindingDegraded:
 		f.At = c.lackingNodesQuarantinedAt()
+		f.Excused = f.At != 0
 	case evidence.FindingPartial:
-		f.At = c.strayFoundAt()
+		f = c.withStrayMark(f)
 	case evidence.FindingConvoy:
 		f.At = c.stuck.convoyLastSeen()
 	}

@@ -28,6 +28,10 @@ func (c Copy) Recovered() Copy {
 // It is for readers of stored findings; at is when the text was written.
 func (f Finding) Recovered(at time.Time) Finding {
 	f.RenewalsStopped = f.RenewalsStopped || f.hasOldRenewalAdvice()
+	if f.At != 0 { // 0.26.0 stored these two only as that time
+		f.Stray = f.Stray || f.ID == evidence.FindingPartial || f.ID == evidence.FindingLeftover
+		f.Excused = f.Excused || f.ID == evidence.FindingDegraded
+	}
 	out := Finding{ID: f.ID, Severity: f.Severity, Text: f.Text, Advice: f.Advice}
 	if out != f {
 		return f.withUndated()

@@ -86,7 +86,8 @@ func (s *Snapshot) Watched(l *Lock) bool {
 // ticket or a cleanup needs all of them.
 func (s *Snapshot) FailsCheck(l *Lock, word string) bool {
 	countsLeaks := word == WordProblem || word == string(StatusLeak)
-	return s.Watched(l) && (l.Is(word, s.At) || countsLeaks && l.InLeak())
+	asksForNonLocks := word == string(StatusPerhaps) || word == string(StatusData) || word == string(StatusNoLock)
+	return (asksForNonLocks || s.Watched(l)) && (l.Is(word, s.At) || countsLeaks && l.InLeak())
 }
 
 // SortLocks sorts things by their locks, in the order of [Compare].

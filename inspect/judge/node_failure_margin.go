@@ -21,7 +21,10 @@ type Margin struct {
 }
 
 // Add counts a lock if its margin is no larger than that of the locks counted so far.
-func (m *Margin) Add(l *Lock) {
+func (m *Margin) Add(l *Lock) { m.AddAlike(l, 1) }
+
+// AddAlike is [Margin.Add] for n locks with the same votes.
+func (m *Margin) AddAlike(l *Lock, n int) {
 	spare := l.Votes.Agree - l.Votes.Need
 	if l.State != Held || l.Votes.Agree == l.Votes.Of {
 		return
@@ -34,17 +37,17 @@ func (m *Margin) Add(l *Lock) {
 		return
 	}
 	mayBeRace := spare == 0 && !l.Has(Degraded)
-	if mayBeRace || len(l.lacking()) == 0 {
+	if mayBeRace || !l.isLackedByNode() {
 		return
 	}
 
 	if m.Locks == 0 || spare < m.Spare {
 		*m = Margin{Spare: spare, nodes: l.nodes(func(*Copy) bool { return true }), stored: make([]int, len(l.Copies))}
 	}
-	m.Locks++
+	m.Locks += n
 	for i := range min(len(l.Copies), len(m.stored)) {
 		if l.Copies[i].Answer == AnswerHeld {
-			m.stored[i]++
+			m.stored[i] += n
 		}
 	}
 	m.uncertain = m.uncertain || len(l.unread()) > 0
@@ -106,6 +109,17 @@ func bareQuorum(locks []*Lock) (f NodeFinding, found bool) {
 // lacking lists the nodes that were read and do not store the first owner's token.
 func (l *Lock) lacking() []string {
 	return l.nodes(func(c *Copy) bool { return c.Answer == AnswerFree || c.Answer == AnswerOther })
+}
+
+// isLackedByNode reports whether [Lock.lacking] has a node, without the cost of its list.
+func (l *Lock) isLackedByNode() bool {
+	for i := range l.Copies {
+		answer := l.Copies[i].Answer
+		if answer == AnswerFree || answer == AnswerOther {
+			return true
+		}
+	}
+	return false
 }
 
 // unread lists the nodes that are reachable and may store the lock unseen.

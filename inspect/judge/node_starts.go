@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // A Redlock node that restarts may lose its copies, and their holders keep running. This file has the one rule for
@@ -15,6 +17,17 @@ const startedTogether = 2 * time.Second
 
 // Starts has, by node, when each recently started node began to run.
 type Starts map[string]time.Time
+
+// RecentStarts has the start times of the nodes that have not been up for long.
+func (s *Snapshot) RecentStarts() Starts {
+	started := make(Starts)
+	for _, f := range s.Findings {
+		if f.ID == evidence.FindingRestarted && len(f.Nodes) > 0 {
+			started[f.Nodes[0]] = f.At.Time()
+		}
+	}
+	return started
+}
 
 // Precedes reports whether one node has been up for clearly longer than another, which has recently started.
 func (s Starts) Precedes(earlier, later string) bool {
@@ -42,6 +55,30 @@ func (s Starts) ExplainLostQuorum(l *Lock, token string) []string {
 		return nil
 	}
 	return erased
+}
+
+// MayHaveLost lists the nodes that may have lost the lock by restarting. For a token that has no quorum, it lists
+// them only if they and the nodes that still store the token would make a quorum. Any other such token never had a
+// quorum, and is the remains of a failed attempt or a stray copy.
+func (s Starts) MayHaveLost(l *Lock, age holds.Age) (nodes []string) {
+	if len(s) == 0 || !l.IsCertain() || l.Hot() {
+		return nil
+	}
+	if l.State == Held {
+		holder, _ := l.Holder()
+		precedesHold := func(node string) bool { return age.Earliest.After(s[node]) }
+		return slices.DeleteFunc(s.MayHaveErased(l, holder.Token), precedesHold)
+	}
+	if !l.Status().Problem() {
+		return nil
+	}
+	for _, o := range l.Owners {
+		if len(o.Votes) > 0 {
+			nodes = append(nodes, s.ExplainLostQuorum(l, o.Token)...)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
 }
 
 // hasQuorumWith reports whether a token has a quorum with so many more votes, and with those that are unknown.

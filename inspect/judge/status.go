@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect/evidence"
@@ -94,7 +95,11 @@ type statusRule struct {
 
 // ofCopies is the row of a verdict on copies, which has its rules in status_copies.go.
 func ofCopies(v CopyVerdict) statusRule {
-	return statusRule{Status: v.Status(), problem: v != CopiesStray}
+	r := statusRule{Status: v.Status(), problem: v != CopiesStray}
+	if v == CopiesPartial {
+		r.when = func(l *Lock) bool { return !l.isRemainsOfLoss() }
+	}
+	return r
 }
 
 // statusRules has one row for each status, the worst first. The first row that applies wins.
@@ -115,7 +120,7 @@ var statusRules = []statusRule{
 	ofCopies(CopiesPartial),
 	ofCopies(CopiesUnknown),
 	ofCopies(CopiesDegraded),
-	{Status{StatusLost, true}, true, isGone, func(l *Lock) bool { return l.IsCertain() && l.endedEarly() && !l.Muted }},
+	{Status{StatusLost, true}, true, isPartial | isGone, (*Lock).mayBeLost},
 	{Status{StatusChained, false}, false, isHeld, unlessMuted(evidence.FindingChained)},
 	{Status{StatusLeaked, false}, false, isHeld, unlessMuted(evidence.FindingLeaked)},
 	// Every hold of a hot lock is short, so that its expiry says nothing.
@@ -131,29 +136,60 @@ var statusRules = []statusRule{
 	{Status{StatusReleased, false}, false, isGone, nil},
 }
 
-// Status returns the worst status that applies to the lock, whether it is about its hold or its copies.
-func (l *Lock) Status() Status { return l.worstStatus(l.CopyVerdict()) }
+// decision is all that follows for the status from a lock's fields. The ranks are indexes of statusRules.
+type decision struct {
+	rank, holdRank uint8
+	copies         CopyVerdict
+}
+
+// Settle decides the statuses of new locks, whose fields are final, so that their readers do not.
+func Settle(locks []*Lock) {
+	for _, l := range locks {
+		if l.settled != l { // other goroutines may be reading a lock of an earlier snapshot
+			l.decision = l.decide()
+			l.settled = l
+		}
+	}
+}
+
+func (l *Lock) decide() decision {
+	if l.settled == l {
+		return l.decision
+	}
+	p := l.presence()
+	d := decision{copies: l.copyVerdict(p)}
+	d.rank = l.worstRank(p, d.copies)
+	d.holdRank = d.rank
+	if statusRules[d.rank].Name == StatusDegraded {
+		d.holdRank = l.worstRank(p, CopiesSufficient)
+	}
+	return d
+}
+
+// Status returns the worst status that applies to the lock, whether it is about its hold or its copies. It is final:
+// tables, checks, JSON, metrics and logs all have this one.
+func (l *Lock) Status() Status { return statusRules[l.decide().rank].Status }
 
 // HoldStatus is the status that the lock would have on healthy nodes. Without a quorum there is no hold to judge,
 // and it equals [Lock.Status].
-func (l *Lock) HoldStatus() Status {
-	copies := l.CopyVerdict()
-	if copies.hasQuorum() {
-		copies = CopiesSufficient
-	}
-	return l.worstStatus(copies)
-}
+func (l *Lock) HoldStatus() Status { return statusRules[l.decide().holdRank].Status }
 
-func (l *Lock) worstStatus(copies CopyVerdict) Status {
-	p := l.presence()
+func (l *Lock) worstRank(p presence, copies CopyVerdict) uint8 {
+	ofCopies := copies.Status()
 	for i := range statusRules {
 		r := &statusRules[i]
-		isOfCopies := copies != CopiesSufficient && r.Status == copies.Status()
-		if isOfCopies || r.of&p != 0 && (r.when == nil || r.when(l)) {
-			return r.Status
+		mayApply := r.Status == ofCopies || r.of&p != 0
+		if mayApply && (r.when == nil || r.when(l)) {
+			return uint8(i)
 		}
 	}
-	return Status{Name: StatusUnknown}
+	return uint8(StatusUnknown.Rank())
+}
+
+// StatusNamed is the inverse of [Status.String]. It is for stored statuses, and for legends that explain one.
+func StatusNamed[S ~string](word S) Status {
+	name, isUnconfirmed := strings.CutSuffix(string(word), "?")
+	return Status{StatusName(name), isUnconfirmed}
 }
 
 // Statuses lists the statuses that a lock can have, the worst first.
@@ -168,6 +204,11 @@ func Statuses() []Status {
 // Rank is the index in [Statuses], or -1. It may differ between releases.
 func (s Status) Rank() int {
 	return slices.IndexFunc(statusRules, func(r statusRule) bool { return r.Status == s })
+}
+
+// Rank is that of the worst status with this name.
+func (n StatusName) Rank() int {
+	return slices.IndexFunc(statusRules, func(r statusRule) bool { return r.Name == n })
 }
 
 // Problem reports whether a lock with this status needs an operator's attention.
@@ -203,7 +244,23 @@ func (l *Lock) stalled() bool { return l.hasFindingAt(High, evidence.FindingRene
 
 // mayStayForever reports whether the lock has no TTL and is not known to be young, in which case the finding is low.
 func (l *Lock) mayStayForever() bool {
-	return l.Has(NoExpiry) && !l.hasFindingAt(Low, evidence.FindingNoExpiry) && !l.retakenAfterCertainLoss()
+	if !l.Has(NoExpiry) || l.hasFindingAt(Low, evidence.FindingNoExpiry) {
+		return false
+	}
+	return !l.retakenAfterCertainLoss() && !l.isRemainsOfLoss()
+}
+
+// isRemainsOfLoss reports whether a minority still stores a hold that the others were seen to lose. The loss comes
+// before its symptoms, so that all locks that one restart has lost have one status.
+func (l *Lock) isRemainsOfLoss() bool {
+	return l.State == Partial && !l.Muted && l.hasFinding(evidence.FindingLost)
+}
+
+func (l *Lock) mayBeLost() bool {
+	if l.State == Partial {
+		return l.isRemainsOfLoss()
+	}
+	return l.IsCertain() && l.endedEarly() && !l.Muted
 }
 
 func (l *Lock) hasFindingAt(s Severity, id string) bool {

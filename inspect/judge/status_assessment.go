@@ -13,7 +13,8 @@ import (
 // Assessment is what is known of one lock, and what follows from that. Commands and views read it, and
 // decide none of these facts again.
 type Assessment struct {
-	// Status is the worse of Hold and Copies. The other fields are about the hold.
+	// Status is [Lock.Status]. Hold and Copies say which problems are behind it, and an [Inquiry] may change them.
+	// The other fields are about the hold.
 	Status     Status
 	Hold       Status // see [Lock.HoldStatus]
 	Copies     CopyVerdict
@@ -74,6 +75,9 @@ const (
 	SeemsAbandoned // it is stuck, and its holder is probably gone
 	SeemsFaulty    // it has another problem, which its status names
 )
+
+// IsStuck reports whether the lock's problem is one hold that does not end.
+func (c Conclusion) IsStuck() bool { return c == SeemsHung || c == SeemsStuck || c == SeemsAbandoned }
 
 // Unseen is a set of the things that dlock could not see of a lock.
 type Unseen uint8

@@ -27,7 +27,14 @@ const (
 
 // CopyVerdict is the verdict on the lock's copies, whatever its holder does.
 func (l *Lock) CopyVerdict() CopyVerdict {
-	switch p := l.presence(); {
+	if l.settled == l {
+		return l.decision.copies
+	}
+	return l.copyVerdict(l.presence())
+}
+
+func (l *Lock) copyVerdict(p presence) CopyVerdict {
+	switch {
 	case p == isHeld && l.lacksReachableVote():
 		return CopiesDegraded
 	case (p == isPartial || p == isGone) && l.hasStrayCopy():
@@ -54,23 +61,14 @@ func (v CopyVerdict) Status() Status {
 	return Status{Name: names[v]}
 }
 
-// hasQuorum reports whether the copies leave no doubt about who holds the lock.
-func (v CopyVerdict) hasQuorum() bool { return v <= CopiesDegraded }
-
-// The two rules below read what a step has decided from the time of a finding. Recordings and JSON store that time, so
-// they keep the verdict of their day.
-
 // lacksReachableVote ignores the nodes that are down or in quarantine, which affects all locks alike.
 func (l *Lock) lacksReachableVote() bool {
-	isExcused := func(f Finding) bool { return f.ID == evidence.FindingDegraded && f.At != 0 }
-	return l.Has(Degraded) && len(l.lacking()) > 0 && !slices.ContainsFunc(l.Findings, isExcused)
+	isExcused := func(f Finding) bool { return f.Excused }
+	return l.Has(Degraded) && l.isLackedByNode() && !slices.ContainsFunc(l.Findings, isExcused)
 }
 
-// hasStrayCopy is the result of [Case.isStray].
 func (l *Lock) hasStrayCopy() bool {
-	return slices.ContainsFunc(l.Findings, func(f Finding) bool {
-		return f.At != 0 && (f.ID == evidence.FindingPartial || f.ID == evidence.FindingLeftover)
-	})
+	return slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.Stray })
 }
 
 // lackingNodesQuarantinedAt is when the lock was first seen beside the quarantine of all nodes that lack it. It is zero
@@ -106,7 +104,7 @@ func (c *Case) hasMarkedNode() bool {
 // ends or a node evicts other keys.
 func (c *Case) votesDependOnNodes() bool {
 	l := c.lock
-	return c.mayBeStray() || l.Has(Degraded) && c.hasMarkedNode() && len(l.lacking()) > 0
+	return c.mayBeStray() || l.Has(Degraded) && c.hasMarkedNode() && l.isLackedByNode()
 }
 
 // voteChecks schedules the steps of those locks. A few get one at each refresh. A restart can leave very many, which

@@ -33,10 +33,12 @@ func (l *Lock) Is(word string, now time.Time) bool {
 		return l.Status().Problem()
 	case "blocking?":
 		return l.blocks() || l.Status().Name == StatusBlocking
-	case string(StatusOverdue):
+	case string(StatusOverdue), "overdue?":
 		return (l.Overdue() || l.stalled()) && !l.Muted
 	case "two-holders", "two-holders?", "lost", "lost?", "deadlock", "deadlock?", "convoy", "leak", "leaked", "chained":
 		return string(l.HoldStatus().Name) == strings.TrimSuffix(word, "?")
+	case string(StatusStray), string(StatusHot), string(StatusReleased), string(StatusNoLock):
+		return string(l.Status().Name) == word
 	case string(Split), string(Partial), string(Unknown):
 		return string(l.State) == word && !l.Hot()
 	}

@@ -161,13 +161,12 @@ func (c *Case) withLeftover(found []Finding) []Finding {
 		return found
 	}
 	names := c.ballots.replying(Stores)
-	return append(found, Finding{
+	return append(found, c.withStrayMark(Finding{
 		ID:       evidence.FindingLeftover,
 		Severity: Low,
 		Text:     list(names) + " " + plural(len(names), "stores", "store") + " a leftover token, which keeps no client out.",
 		Advice:   "Until that token expires, each holder has fewer votes.",
-		At:       c.strayFoundAt(),
-	})
+	}))
 }
 
 // awaitLastingTokens shows a lock that was just seen to work as changing hands, until its tokens have lasted.

@@ -177,12 +177,13 @@ func (c *Case) startsSince(since time.Time) Starts {
 	return starts
 }
 
-// strayFoundAt is the time that marks the finding of a stray copy, or zero for any other lock.
-func (c *Case) strayFoundAt() evidence.Moment {
-	if !c.isStray() {
-		return 0
+// withStrayMark completes a finding about copies without a quorum.
+func (c *Case) withStrayMark(f Finding) Finding {
+	f.Stray = c.isStray()
+	if f.Stray {
+		f.At = happenedAt(cmp.Or(c.track.goneAt, c.track.firstSeen(), evidence.MomentOf(c.now)).Time())
 	}
-	return happenedAt(cmp.Or(c.track.goneAt, c.track.firstSeen(), evidence.MomentOf(c.now)).Time())
+	return f
 }
 
 func (c *Case) strayText() string {

@@ -21,7 +21,7 @@ var noProblem = sync.OnceValue(func() int { return len(inspect.Statuses()) })
 func urgency(s inspect.Status) int {
 	if s.Name == inspect.StatusNoExpiry {
 		// Keys without a TTL may be there for good, and must not keep out a lock that becomes overdue.
-		return max(s.Rank(), inspect.Status{Name: inspect.StatusOverdue, Unconfirmed: true}.Rank()+1)
+		return max(s.Rank(), inspect.StatusNamed("overdue?").Rank()+1)
 	}
 	return s.Rank()
 }

@@ -64,7 +64,7 @@ func (v *statedVerdicts) count(t *tally, s *inspect.Snapshot, groupOf func(name 
 			t.countUnproven(l, s.Leaders)
 		}
 		isMissing := isMissingLeader(l, s.Leaders)
-		isOverdue := isPastLimit(l, s.At) && !isMissing
+		isOverdue := l.IsPastLimit(s.At) && !isMissing
 		if isOverdue {
 			one.pastLimit++
 		}

@@ -104,7 +104,7 @@ type class struct {
 	findings, group    string
 	problemGroup, leak string // which tell locks in "other" apart
 	status             inspect.Status
-	problem            inspect.Status // see problemStatus
+	problem            inspect.Status // see [inspect.Lock.Alarm]
 	sums               groupTally
 }
 
@@ -123,7 +123,7 @@ func classOf(s *inspect.Snapshot, l *inspect.Lock, groupOf func(name string) str
 		c.problemGroup = GroupOf(l.ID.Key)
 	}
 	c.leak = leakOf(s, l)
-	c.problem = problemStatus(s, l, c.status)
+	c.problem = l.Alarm(s.At)
 	if !c.expired {
 		c.sums.add(l, 1, s.At)
 		c.sums.oldest.Value = 0

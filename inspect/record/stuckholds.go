@@ -51,19 +51,6 @@ func (s *stuckHold) isProblem() bool {
 	return s.Status.Name != inspect.StatusHeld || s.hold.Ended == inspect.Operator
 }
 
-// holdStatus returns the lock's status if that is a problem of its present hold, unlike a split or a convoy.
-// Otherwise it returns held.
-func holdStatus(l *inspect.Lock) inspect.Status {
-	status := l.HoldStatus()
-	switch status.Name {
-	case inspect.StatusDeadlock, inspect.StatusBlocking, inspect.StatusLeak, inspect.StatusOverdue, inspect.StatusNoExpiry:
-		return status
-	case inspect.StatusLeaked:
-		return inspect.Status{Name: inspect.StatusLeak}
-	}
-	return inspect.Status{Name: inspect.StatusHeld}
-}
-
 func hasFindingOrEstimate(l *inspect.Lock) bool {
 	return len(l.Findings) > 0 || !l.EstimatedSince.IsZero()
 }
@@ -78,7 +65,7 @@ func (m *summing) stuckHolds(f *Frame) {
 		if !l.EstimatedSince.IsZero() && l.EstimatedSince.Before(h.From) {
 			h.Estimated = l.EstimatedSince
 		}
-		m.of(l.ID.Key).stuckHoldOf(h).observe(l, holdStatus(m.mute(l)))
+		m.of(l.ID.Key).stuckHoldOf(h).observe(l, m.mute(l).StuckStatus())
 	})
 }
 

@@ -75,6 +75,8 @@ var findingFields = tupleOf(4,
 	elementOf(asText, func(v *inspect.Finding) *string { return &v.Undated }),
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.RenewalsStopped }),
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.SecondHolder }),
+	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.Stray }),
+	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.Excused }),
 )
 
 var nodeFindingFields = tupleOf(2,

@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/trace"
 	"dlock/inspect/who"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
@@ -36,7 +35,7 @@ func (a *App) updateTracedProblems(s *inspect.Snapshot) {
 		if a.mutes.covers(l.ID.Key) {
 			l = l.Mute()
 		}
-		status := lockdesc.StatusOf(l)
+		status := l.Status()
 		if slices.Contains(waiterStatuses, status.Name) {
 			p.status = &screen.TracedProblem{Name: words.StatusWord(status), Key: l.ID.Key, At: s.At}
 			break

@@ -102,6 +102,7 @@ func (in *inspection) classifyDue(p *draft) {
 		// End has added events or an alarm to this key's history. The key must be classified again to show them.
 		in.mark(in.known[key])
 	}
+	judge.Settle(p.Locks)
 }
 
 // classify returns the ruling on a key. The ruling's Lock is nil if the key is not to be listed.

@@ -36,13 +36,13 @@ func (c explainedLock) evidence() []Fact {
 	switch {
 	case c.isDenied():
 		return nil
-	case c.Status.Name == inspect.StatusSplit:
+	case c.Hold.Name == inspect.StatusSplit:
 		return append(c.tokenFacts(), waiting, expires)
-	case c.Status.Name == inspect.StatusConvoy:
+	case c.Hold.Name == inspect.StatusConvoy:
 		return []Fact{cause, {AboutFrom, c.waitingHosts()}}
-	case c.Status.Name == inspect.StatusLeak && c.leak != nil:
+	case c.Hold.Name == inspect.StatusLeak && c.leak != nil:
 		return c.leakEvidence()
-	case c.Status.Name == inspect.StatusLeak:
+	case c.Hold.Name == inspect.StatusLeak:
 		return []Fact{cause, {AboutOldest, c.key + ", held " + words.Held(l, c.now)}, expires}
 	case c.lacksQuorum() && len(l.Owners) == 0:
 		return []Fact{cause, waiting}
@@ -254,7 +254,7 @@ func (c explainedLock) holder() text.Safe {
 			onlyIf(c.Holder.Disconnected, "disconnected, but may still be running")
 		address := onlyIf(!client.Traced.Certain, "likely ") + text.Clean(client.Traced.Addr)
 		return words.Join("; ", words.Join(" at ", name, address), connection)
-	case c.Status.Name == inspect.StatusDeadlock && !client.IsKnown():
+	case c.Hold.Name == inspect.StatusDeadlock && !client.IsKnown():
 		return c.deadlocked()
 	}
 	name := client.Who(c.format())

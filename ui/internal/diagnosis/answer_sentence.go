@@ -33,7 +33,7 @@ func (c explainedLock) sentence() text.Safe {
 // has a hold that does not end.
 func (c explainedLock) mayAlsoBeAbandoned() bool {
 	l := c.Lock
-	isLeakOrDeadlock := c.Status.Name == inspect.StatusLeak || c.Status.Name == inspect.StatusDeadlock
+	isLeakOrDeadlock := c.Hold.Name == inspect.StatusLeak || c.Hold.Name == inspect.StatusDeadlock
 	hasOtherProblem := c.Class() == Problem && !c.isStuck() && !isLeakOrDeadlock
 	lasts := c.isOld(c.now) && !c.FreesItself || c.isKeptByWaiters()
 	keepsOneHolder := l.OnRedis() && !c.changesHands() && !l.Hot()
@@ -45,18 +45,18 @@ func (c explainedLock) mayAlsoBeAbandoned() bool {
 // fault is the verdict on any problem other than a stuck hold, such as a bug, a split or a leak.
 func (c explainedLock) fault() text.Safe {
 	l := c.Lock
-	switch name := c.Status.Name; {
+	switch name := c.Hold.Name; {
 	case c.hasConfirmedBug() && c.hasProvenOverlap(): // a free lock's status no longer says "two holders"
 		return c.key + " has had two holders at once."
 	case c.expiryInFailover() != "":
 		return c.expiryInFailover()
-	case !c.Status.Problem() && c.wasLost():
+	case !c.Hold.Problem() && c.wasLost():
 		return c.key + " was " + onlyIf(!c.harmfulBug().Confirmed(), "possibly ") + "lost while it was held."
-	case !c.Status.Problem() && c.harmfulBug().SecondHolder:
+	case !c.Hold.Problem() && c.harmfulBug().SecondHolder:
 		return c.key + " may have two holders at once: a second client renews it as if it held it."
-	case !c.Status.Problem() && c.harmfulBug().Unconfirmed:
+	case !c.Hold.Problem() && c.harmfulBug().Unconfirmed:
 		return c.key + " may have a bug: " + words.Prose(evidence.KindOf(c.harmfulBug().ID).Help) + "."
-	case !c.Status.Problem():
+	case !c.Hold.Problem():
 		return c.key + " has a bug: " + words.Prose(evidence.KindOf(c.harmfulBug().ID).Help) + "."
 	case name == inspect.StatusSplit && c.splitHolders() == 0:
 		return c.key + " is split: failed attempts have left their tokens, and none has a quorum."
@@ -74,12 +74,12 @@ func (c explainedLock) fault() text.Safe {
 			onlyIf(c.leak.mayBeLarger, "at least ") + text.Count(c.leak.size) + " locks were acquired and not released."
 	case name == inspect.StatusLeak:
 		return words.Prose(groupOf(c.Snapshot, l)) + " is leaking: its locks are acquired and not released."
-	case name == inspect.StatusTwoHolders && c.Status.Unconfirmed:
+	case name == inspect.StatusTwoHolders && c.Hold.Unconfirmed:
 		return c.key + " may have had two holders at once."
 	case name == inspect.StatusTwoHolders:
 		return c.key + " has had two holders at once."
 	case name == inspect.StatusLost:
-		return c.key + " was " + onlyIf(c.Status.Unconfirmed, "possibly ") + "lost while it was held."
+		return c.key + " was " + onlyIf(c.Hold.Unconfirmed, "possibly ") + "lost while it was held."
 	case c.lacksQuorum():
 		return c.key + " has no quorum: too few nodes are reachable to acquire or renew it."
 	case c.lacksFreeQuorum():
@@ -87,7 +87,7 @@ func (c explainedLock) fault() text.Safe {
 	case name == inspect.StatusPartial && l.OnRedis():
 		return c.key + " is on too few nodes for a quorum."
 	}
-	return c.key + " is " + words.StatusWord(c.Status) + ": " + words.StatusMeaning(c.Status.Name) + "."
+	return c.key + " is " + words.StatusWord(c.Hold) + ": " + words.StatusMeaning(c.Hold.Name) + "."
 }
 
 // isConvoyOver reports whether the lock still has the alarm for a convoy (clients wait far longer than they hold the

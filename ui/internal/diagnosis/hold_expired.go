@@ -109,7 +109,7 @@ func (c Case) mayNeverBeReleased() bool {
 // expires.
 func (c Case) queuesBehindExpiries() bool {
 	isQueueing := c.Suspect() && c.changesHands() && !c.losesHolds() && !c.wasJustUnblocked()
-	return (isQueueing || c.Status.Name == inspect.StatusConvoy) && c.mayNeverBeReleased()
+	return (isQueueing || c.Hold.Name == inspect.StatusConvoy) && c.mayNeverBeReleased()
 }
 
 // This is the advice for a lock whose holds all expire. Each hold then lasts as long as the TTL, however short the work

@@ -13,7 +13,7 @@ import (
 
 // showsOverlap reports whether this run has seen two holders, or a fault that would have allowed a second one.
 func (c Case) showsOverlap() bool {
-	return c.ReleasedLate || c.Status.Name == inspect.StatusTwoHolders || c.harmfulBug() != nil
+	return c.ReleasedLate || c.Hold.Name == inspect.StatusTwoHolders || c.harmfulBug() != nil
 }
 
 // Overlaps returns the keys of the locks that had, or could have had, two holders at once during this run. dlock why

@@ -56,8 +56,8 @@ func (s *Survey) Alike(cases []*Case) (sets [][]*Case) {
 			continue
 		}
 		k := kind{group: s.rowGroupOf(c.Lock), suspicion: c.Suspicion}
-		if c.Status.Problem() {
-			k.problem = c.Status
+		if c.Hold.Problem() {
+			k.problem = c.Hold
 		}
 		i, listed := index[k]
 		if !listed {
@@ -166,9 +166,8 @@ func (list *List) add(w Writer, set []*Case, rows int) {
 	shown := set[:min(rows, len(set))]
 	for _, c := range shown {
 		d := lockdesc.Of(c.Lock, w.Snapshot.At)
-		d.Status = lockdesc.Shown(c.Lock, c.WorstStatus())
 		row := w.briefRow(c.Lock)
-		row.Status = statusCell(*c, d)
+		row.Status = statusCell(*c)
 		row.Holder = w.holderCell(*c, d.Holders)
 		row.Usually = w.usualCell(c.Usual)
 		row.Refused = w.demandCell(*c)
@@ -194,17 +193,17 @@ func (w Writer) briefRow(l *inspect.Lock) Row {
 	}
 }
 
-func statusCell(c Case, d lockdesc.Description) text.Safe {
+func statusCell(c Case) text.Safe {
 	bug := c.harmfulBug()
-	if bug != nil && !c.Status.Problem() {
+	if bug != nil && !c.Hold.Problem() {
 		return text.Capitals(bug.ID) + onlyIf(bug.Unconfirmed, "?")
 	}
 	// A key that polling has never found has the status EXPIRED too, although each of its short holds may have been
 	// released.
-	if d.Status.Name == inspect.StatusExpired && !c.lastHoldExpired() {
-		return "FREE"
+	if c.Status.Name == inspect.StatusExpired && !c.lastHoldExpired() {
+		return text.Capitals(lockdesc.Free)
 	}
-	return d.StatusCell()
+	return text.Capitals(lockdesc.Printed.Name(c.Status, c.Lock))
 }
 
 // holderCell is the cell for the HOLDER column. It has the holders' names as dlock ls shows them, followed by a state

@@ -47,8 +47,8 @@ func CompareWith(a, b Case, compareKeys func(a, b string) int) int {
 // mostly shows how often clients retry.
 func compareProblems(a, b Case) int {
 	switch {
-	case a.Status.Rank() != b.Status.Rank():
-		return cmp.Compare(a.Status.Rank(), b.Status.Rank())
+	case a.Hold.Rank() != b.Hold.Rank():
+		return cmp.Compare(a.Hold.Rank(), b.Hold.Rank())
 	case a.Demand.Any() != b.Demand.Any():
 		return firstIf(a.Demand.Any())
 	}

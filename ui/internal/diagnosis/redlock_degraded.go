@@ -13,29 +13,9 @@ import (
 // still classifies and ranks such a lock as if all nodes stored it. This file then adds the missing votes to its
 // answer.
 
-// withHoldStatus replaces the status DEGRADED with a.Hold, the status that the lock would have if all nodes stored it.
-func withHoldStatus(a inspect.Assessment) inspect.Assessment {
-	if a.Status.Name == inspect.StatusDegraded {
-		a.Status = a.Hold
-	}
-	return a
-}
-
 // IsOnlyDegraded reports whether the lock's one problem is that its quorum has no vote to spare.
 func (c Case) IsOnlyDegraded() bool {
 	return c.Copies == inspect.CopiesDegraded && c.Class() != Problem
-}
-
-// WorstStatus is the status that dlock's other commands show for the lock. A survey may have replaced DEGRADED or STRAY
-// in c.Status with another status; this method restores them.
-func (c Case) WorstStatus() inspect.Status {
-	copies := c.Lock.CopyVerdict()
-	isDegraded := copies == inspect.CopiesDegraded && !c.Status.Problem()
-	isDoubtedStray := copies == inspect.CopiesStray && c.Status.Name == inspect.StatusPartial
-	if isDegraded || isDoubtedStray {
-		return copies.Status()
-	}
-	return c.Status
 }
 
 // DegradedAdvice is the advice for degraded locks; locks is their number. A lock regains its missing votes only when it

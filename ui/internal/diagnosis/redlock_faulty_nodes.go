@@ -56,45 +56,12 @@ func (s *Survey) isRedlockWithQuorum() bool {
 	return s.Target.Quorum >= 2 && !s.Stalled && !words.QuorumLost(s.Target)
 }
 
-// ShardsHint suggests that the nodes are shards instead of a Redlock, or is "". It applies if several nodes have locks,
-// no lock is on two of them, and no failure explains that.
+// ShardsHint suggests that the nodes are shards instead of a Redlock, or is "".
 func ShardsHint(s *inspect.Snapshot) text.Safe {
-	const fewestLocks = 3
-	started := recentStarts(s)
-	nodes := make(map[string]bool)
-	locks := 0
-	for _, l := range s.Locks {
-		node, count := lastStoredOn(l)
-		if count > 1 || l.Votes.Unreachable > 0 {
-			return ""
-		}
-		if count == 0 || l.State != inspect.Partial || !l.IsCertain() || l.Hot() {
-			continue
-		}
-		if len(lostInRestarts(l, inspect.Age{}, started)) > 0 { // dlock knows no age for a lock without a quorum
-			return ""
-		}
-		nodes[node] = true
-		locks++
-	}
-	if locks < fewestLocks || len(nodes) < 2 {
+	if !s.MayBeShards() {
 		return ""
 	}
 	return "No lock was found on two nodes. If these servers are shards and not a Redlock, inspect one at a time."
-}
-
-// lastStoredOn counts the nodes that store the lock now, or on which dlock saw it end. It also names one such node.
-func lastStoredOn(l *inspect.Lock) (node string, count int) {
-	for i := range l.Copies {
-		c := &l.Copies[i]
-		isStored := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
-		wasStored := c.Change == inspect.Released || c.Change == inspect.Ended
-		if isStored || wasStored {
-			node = c.Node
-			count++
-		}
-	}
-	return node, count
 }
 
 func (s *Survey) unreachableNodes() text.Safe {
@@ -118,20 +85,9 @@ func (s *Survey) unreachableNodes() text.Safe {
 		"Restore "+words.Verb(len(down), "it", "them")+" before you change any client.")
 }
 
-// recentStarts has the start times of the nodes that have not been up for long.
-func recentStarts(s *inspect.Snapshot) inspect.Starts {
-	started := make(inspect.Starts)
-	for _, f := range s.Findings {
-		if f.ID == evidence.FindingRestarted && len(f.Nodes) > 0 {
-			started[f.Nodes[0]] = f.At.Time()
-		}
-	}
-	return started
-}
-
 // restartedNodes has a sentence for each node whose restart can explain the missing votes of a lock in the answer.
 func (s *Survey) restartedNodes() (sentences text.Safe) {
-	started := recentStarts(&s.Snapshot)
+	started := s.RecentStarts()
 	if len(started) == 0 {
 		return ""
 	}
@@ -140,7 +96,7 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 		if l.Votes.Agree == l.Votes.Of {
 			continue
 		}
-		for _, node := range lostInRestarts(l, s.assess(l).Age, started) {
+		for _, node := range started.MayHaveLost(l, s.assess(l).Age) {
 			if !isHeldOnNodeOfSameAge(l, node, started) {
 				lost[node]++
 			}
@@ -153,30 +109,6 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 		}
 	}
 	return sentences
-}
-
-// lostInRestarts lists the nodes that may have lost the lock by restarting. For a token that has no quorum, it lists
-// them only if they and the nodes that still store the token would make a quorum. Any other such token never had a
-// quorum, and is the remains of a failed attempt or a stray copy.
-func lostInRestarts(l *inspect.Lock, age inspect.Age, started inspect.Starts) (nodes []string) {
-	if len(started) == 0 || !l.IsCertain() || l.Hot() {
-		return nil
-	}
-	if l.State == inspect.Held {
-		holder, _ := l.Holder()
-		precedesHold := func(node string) bool { return age.Earliest.After(started[node]) }
-		return slices.DeleteFunc(started.MayHaveErased(l, holder.Token), precedesHold)
-	}
-	if !l.Status().Problem() {
-		return nil
-	}
-	for _, o := range l.Owners {
-		if len(o.Votes) > 0 {
-			nodes = append(nodes, started.ExplainLostQuorum(l, o.Token)...)
-		}
-	}
-	slices.Sort(nodes)
-	return slices.Compact(nodes)
 }
 
 // isHeldOnNodeOfSameAge reports whether a held lock is stored on another node that started at about the same time as

@@ -55,8 +55,8 @@ func TestADegradedLockIsRankedAndReleasedByItsHold(t *testing.T) {
 	if s.Count() != 0 || len(s.Degraded) != 2 || len(s.Suspects) != 2 {
 		t.Fatalf("%d problems, %d degraded locks, %d suspects", s.Count(), len(s.Degraded), len(s.Suspects))
 	}
-	if s.Suspects[0].Lock.ID.Key != "lock:payroll" || s.Degraded[0].WorstStatus().Name != inspect.StatusDegraded {
-		t.Errorf("%s is first, as %s", s.Suspects[0].Lock.ID.Key, s.Degraded[0].WorstStatus())
+	if s.Suspects[0].Lock.ID.Key != "lock:payroll" || s.Degraded[0].Status.Name != inspect.StatusDegraded {
+		t.Errorf("%s is first, as %s", s.Suspects[0].Lock.ID.Key, s.Degraded[0].Status)
 	}
 
 	run.Keys = []string{"lock:payroll"}

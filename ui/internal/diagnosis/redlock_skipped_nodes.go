@@ -104,7 +104,7 @@ func (s *Survey) skippedLocks() (locks []*inspect.Lock) {
 // reconnected to those yet.
 func (s *Survey) withoutRestarted(skip who.Skip) []string {
 	const longestBackoff = time.Minute
-	started := recentStarts(&s.Snapshot)
+	started := s.RecentStarts()
 	return slices.DeleteFunc(slices.Clone(skip.Missed), func(node string) bool {
 		return s.At.Sub(started[node]) < longestBackoff && started.Precedes(skip.Reached[0], node)
 	})

@@ -52,8 +52,8 @@ func TestAStrayCopyIsAProblemOnlyOnShardsOrWithoutAQuorum(t *testing.T) {
 			all := NewSurvey(scene.Snapshot, run, scene.Assess)
 			run.Keys = []string{"lock:a"}
 			one := NewSurvey(scene.Snapshot, run, scene.Assess)
-			if (all.Count() > 0) != c.isProblem || (one.Count() > 0) != c.isProblem || one.Asked.WorstStatus().Name != inspect.StatusStray {
-				t.Errorf("%d and %d problems, %s", all.Count(), one.Count(), one.Asked.WorstStatus())
+			if (all.Count() > 0) != c.isProblem || (one.Count() > 0) != c.isProblem || one.Asked.Status.Name != inspect.StatusStray {
+				t.Errorf("%d and %d problems, %s", all.Count(), one.Count(), one.Asked.Status)
 			}
 
 			answer := one.writer().Explain(*one.Asked)

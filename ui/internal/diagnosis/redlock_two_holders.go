@@ -30,7 +30,7 @@ func (s *Survey) rivalOf(l *inspect.Lock) *rival {
 	if leftover == nil || l.State != inspect.Held || !l.IsCertain() {
 		return nil
 	}
-	started := recentStarts(&s.Snapshot)
+	started := s.RecentStarts()
 	for _, c := range l.Copies {
 		if c.Answer != inspect.AnswerOther || !c.HasToken {
 			continue
@@ -147,7 +147,7 @@ func (s *Survey) TwoHoldersWarning(l *inspect.Lock, v words.Voice) text.Safe {
 }
 
 func (s *Survey) rivalWarning(r *rival, v words.Voice) text.Safe {
-	started := recentStarts(&s.Snapshot)
+	started := s.RecentStarts()
 	var restarts []text.Safe
 	for _, node := range r.restarted {
 		restarts = append(restarts, text.Name(node)+" restarted "+words.Coarse(s.At, started[node])+" ago")

@@ -37,14 +37,14 @@ func (s *Survey) IsSettled() bool {
 // mayChange reports whether more evidence could make a lock a problem, or change its problem.
 func (s *Survey) mayChange(c Case) bool {
 	l := c.Lock
-	name := c.Status.Name
+	name := c.Hold.Name
 	// A queue of waiters takes time to show, so a run does not end early while clients contend for a lock, even if that
 	// lock changes hands.
 	isContended := c.Demand.Any() || l.TraceResult != nil && l.TraceResult.FailedAttempts > 0
 	switch {
 	case !l.OnRedis():
-		return isContended && !c.Status.Problem()
-	case name == inspect.StatusDeadlock || name == inspect.StatusConvoy || words.HasAlarmElsewhere(c.Status):
+		return isContended && !c.Hold.Problem()
+	case name == inspect.StatusDeadlock || name == inspect.StatusConvoy || words.HasAlarmElsewhere(c.Hold):
 		return false
 	case c.showsOverlap() && !c.hasConfirmedBug(): // a further overlap of holders may prove a bug in the clients
 		return true
@@ -61,9 +61,9 @@ func (s *Survey) mayChange(c Case) bool {
 	case c.Conclusion == inspect.SeemsHung && c.Holder.Renews() && c.Holder.Quiet > s.Elapsed():
 		// The last renewal was before this run, so the holder may have been stopped since.
 		return true
-	case c.Status.Problem() && c.isSettledByLimit():
+	case c.Hold.Problem() && c.isSettledByLimit():
 		return false
-	case c.Status.Problem():
+	case c.Hold.Problem():
 		// Watch a little longer: a first waiter may still appear, or the release of another lock of the group may show
 		// how long such holds normally last.
 		lacksEvidence := !c.Demand.Any() || c.Conclusion == inspect.SeemsStuck
@@ -78,7 +78,7 @@ func (s *Survey) mayChange(c Case) bool {
 // mayBeLeftover reports whether a partial lock may be only the remains of an earlier attempt. The next successful
 // acquisition would then show that it is no problem.
 func (c Case) mayBeLeftover() bool {
-	return c.Status.Name == inspect.StatusPartial && c.Lock.OnRedis() && c.Lock.Renewals == 0
+	return c.Hold.Name == inspect.StatusPartial && c.Lock.OnRedis() && c.Lock.Renewals == 0
 }
 
 // isUnusedForLong reports whether no client has used the lock during this run or shortly before it, so that no client

@@ -77,26 +77,3 @@ func (s *Survey) lockNameGlobs() []string {
 	}
 	return []string{"*[Ll]ock*"}
 }
-
-// withoutLateAlarms wraps assess so that it withholds the alarms that only an extended run would raise. For example, a
-// leader that renews every few minutes looks abandoned after one minute, but not in a normal run.
-func (s *Survey) withoutLateAlarms(assess func(*inspect.Lock) inspect.Assessment) func(*inspect.Lock) inspect.Assessment {
-	if s.MayAlarm == nil {
-		return assess
-	}
-	return func(l *inspect.Lock) inspect.Assessment {
-		a := assess(l)
-		wasFoundByScan := s.MayAlarm(l.ID.Key) && !a.Age.Earliest.After(s.Began)
-		if !a.Status.Problem() || wasFoundByScan {
-			return a
-		}
-		wasStuck := Case{Assessment: a}.isStuck() || a.Status.Name == inspect.StatusLeak
-		a.Status = inspect.Status{Name: inspect.StatusHeld}
-		a.Hold = a.Status
-		a.Conclusion = inspect.SeemsUndecided
-		if wasStuck {
-			a.Conclusion = inspect.SeemsSuspect
-		}
-		return a
-	}
-}

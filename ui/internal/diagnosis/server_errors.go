@@ -41,7 +41,7 @@ func (c explainedLock) withServerErrors(facts []Fact) []Fact {
 // lacksRelease reports whether the answer is about a hold that has expired, or that stays without a renewal.
 func (c explainedLock) lacksRelease() bool {
 	stays := c.isStuck() || c.Suspect() && !c.changesHands()
-	return c.anyHoldExpired() || stays && !c.Holder.Renews() || c.Status.Name == inspect.StatusLeak
+	return c.anyHoldExpired() || stays && !c.Holder.Renews() || c.Hold.Name == inspect.StatusLeak
 }
 
 func addCounts(sums, more map[string]int64) {

@@ -36,7 +36,7 @@ func (c Case) mayStayAfterFailover() bool {
 	if c.HoldFailover == inspect.NoFailover || c.Holder.Alive() {
 		return false
 	}
-	isLeaked := c.Status.Name == inspect.StatusLeak || c.Status.Name == inspect.StatusLeaked
+	isLeaked := c.Hold.Name == inspect.StatusLeak || c.Hold.Name == inspect.StatusLeaked
 	isSuspectHold := c.Class() == Suspect && !c.mayOverlap()
 	return c.isStuck() || isLeaked || isSuspectHold
 }

@@ -187,7 +187,7 @@ func (c explainedLock) mayMatchMasked(glob string) bool {
 // endLeakWithOtherLimits returns the steps for a leak for which [explainedLock.matchesOtherLimits] is true. They
 // release one lock only, since a release by glob and age would remove healthy locks too.
 func (c explainedLock) endLeakWithOtherLimits(glob string) []Step {
-	if c.Named && c.asked != nil && c.asked.Status.Name == inspect.StatusLeaked {
+	if c.Named && c.asked != nil && c.asked.Hold.Name == inspect.StatusLeaked {
 		c.Case = *c.asked
 	}
 	c.key = keyWithName(c.Voice, c.Lock)

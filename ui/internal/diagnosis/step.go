@@ -120,7 +120,7 @@ func (c explainedLock) steps() []Step {
 		return []Step{{Kind: StepFix, Advice: "Repeat this as a user that may read the key."}}
 	case c.isReadRecord(c.Case):
 		return []Step{c.classifyRecord()}
-	case c.Status.Name == inspect.StatusLeak:
+	case c.Hold.Name == inspect.StatusLeak:
 		return c.endLeak()
 	case c.holderRetries():
 		return c.withBugFix([]Step{c.afterOwnRetries()})
@@ -181,14 +181,14 @@ func (c explainedLock) needsOnlyHolderCheck() bool {
 // isLostWithoutTTL reports whether the holder may have lost its quorum, while some nodes still store its token without
 // a TTL.
 func (c explainedLock) isLostWithoutTTL() bool {
-	isPossiblyLost := c.Status.Name == inspect.StatusLost && c.Status.Unconfirmed
+	isPossiblyLost := c.Hold.Name == inspect.StatusLost && c.Hold.Unconfirmed
 	return isPossiblyLost && c.Lock.State == inspect.Partial && c.Lock.Expiry.Never
 }
 
 // needsOnlyFix reports whether a change to the code is the whole answer. No further run is suggested then, since it
 // might not see the bug again.
 func (c explainedLock) needsOnlyFix() bool {
-	isProven := c.hasConfirmedBug() || c.Status.Name == inspect.StatusConvoy && !c.Named
+	isProven := c.hasConfirmedBug() || c.Hold.Name == inspect.StatusConvoy && !c.Named
 	mayNeedRelease := c.mayAlsoBeAbandoned() || c.Holder.RenewedByWaiters
 	if !isProven || mayNeedRelease {
 		return false
@@ -210,7 +210,7 @@ func (c explainedLock) summaryAdvice() text.Safe {
 		return "Several locks of its group look like this, so check each before a release."
 	case c.isStuck():
 		return onlyIf(c.Lock.OnRedis(), c.doubtAboutHolder())
-	case c.Status.Name == inspect.StatusSplit: // the finding advises a release, but does not name the key
+	case c.Hold.Name == inspect.StatusSplit: // the finding advises a release, but does not name the key
 		return c.splitSummary()
 	}
 	return c.causeAdvice()

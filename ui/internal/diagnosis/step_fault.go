@@ -18,7 +18,7 @@ import (
 // fixFault returns the steps for any problem other than a stuck hold.
 func (c explainedLock) fixFault() []Step {
 	step := c.fixCause()
-	switch c.Status.Name {
+	switch c.Hold.Name {
 	case inspect.StatusDeadlock:
 		return []Step{c.endDeadlock()}
 	case inspect.StatusSplit:
@@ -35,7 +35,7 @@ func (c explainedLock) fixFault() []Step {
 	if !c.Lock.OnRedis() {
 		return []Step{step}
 	}
-	if c.Status.Name == inspect.StatusConvoy { // the queue still exists, so trace this key and not its whole group
+	if c.Hold.Name == inspect.StatusConvoy { // the queue still exists, so trace this key and not its whole group
 		return []Step{step, c.follow("", "To follow its clients:", "1m")}
 	}
 	return []Step{step, c.followGroup("", "To follow its clients:", "1m")}
@@ -140,7 +140,7 @@ func (c explainedLock) endLeakOfPossibleData(glob string) []Step {
 	var which text.Safe = "one of them"
 	switch {
 	case c.Named: // release only the named lock, since the user will check only that lock's holder
-		if c.asked != nil && c.asked.Status.Name == inspect.StatusLeaked {
+		if c.asked != nil && c.asked.Hold.Name == inspect.StatusLeaked {
 			c.Case = *c.asked
 		}
 		which = "only " + c.Voice.Key(c.Lock.ID.Key)

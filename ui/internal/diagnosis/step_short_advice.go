@@ -14,7 +14,7 @@ func (c explainedLock) shortAdvice() text.Safe {
 	if advice != "" {
 		return advice
 	}
-	switch c.Status.Name {
+	switch c.Hold.Name {
 	case inspect.StatusTwoHolders:
 		return c.shortAdviceOnTwoHolders()
 	case inspect.StatusLost:
@@ -49,7 +49,7 @@ func (c explainedLock) shortAdviceOnTwoHolders() text.Safe {
 	switch {
 	case cause != nil && cause.RenewalsStopped:
 		return afterStoppedRenewals
-	case c.Status.Unconfirmed:
+	case c.Hold.Unconfirmed:
 		return "Check that the earlier holder has stopped, and why it lost the lock"
 	}
 	return "Check whether work was done twice; if both holders still run, stop one"

@@ -30,7 +30,7 @@ type leak struct {
 // renewed, or whose clients have a harmful bug, stays a separate problem, since releasing the leak would not solve it.
 func (c Case) mayBeLeaked() bool {
 	hasOtherCause := c.Holder.Renewal == inspect.RenewalOnTime || c.harmfulBug() != nil
-	hasLeakStatus := c.Status.Name == inspect.StatusLeak || c.Status.Name == inspect.StatusLeaked
+	hasLeakStatus := c.Hold.Name == inspect.StatusLeak || c.Hold.Name == inspect.StatusLeaked
 	return hasLeakStatus || c.isStuck() && !hasOtherCause
 }
 
@@ -61,7 +61,7 @@ func (s *Survey) joinLeaks(assess func(*inspect.Lock) inspect.Assessment) {
 	s.leaks = make(map[string]*leak)
 	hasUnreadKeys := !s.isScanned() || s.Scan.Pending+s.Scan.Unread+s.Scan.Capped > 0 || s.NodeTrouble
 	for _, c := range s.Problems {
-		if c.Status.Name == inspect.StatusLeak {
+		if c.Hold.Name == inspect.StatusLeak {
 			group := s.groupOf(c.Lock)
 			s.leaks[group] = &leak{
 				group: group, oldest: *c, newest: *c, worst: *c,
@@ -103,7 +103,7 @@ func (s *Survey) leakOf(c Case) *leak {
 
 // FollowsLeak reports whether the lock is part of a leak, but is not the one lock (with the status LEAK) that
 // represents the leak in an answer.
-func (c Case) FollowsLeak() bool { return c.leak != nil && c.Status.Name != inspect.StatusLeak }
+func (c Case) FollowsLeak() bool { return c.leak != nil && c.Hold.Name != inspect.StatusLeak }
 
 // LeakGroup returns the key pattern of the leak that the lock is part of, or "" if the lock is in no leak.
 func (c Case) LeakGroup() string {

@@ -498,4 +498,6 @@ func (t *jsonText) findingFacts(f *inspect.Finding) {
 	t.truthIf("unconfirmed", f.Unconfirmed)
 	t.truthIf("renewals_stopped", f.RenewalsStopped)
 	t.truthIf("second_holder", f.SecondHolder)
+	t.truthIf("stray", f.Stray)
+	t.truthIf("excused", f.Excused)
 }

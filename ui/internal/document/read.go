@@ -76,5 +76,7 @@ func (f Finding) finding(at time.Time) inspect.Finding {
 		Unconfirmed:     f.Unconfirmed,
 		RenewalsStopped: f.RenewalsStopped,
 		SecondHolder:    f.SecondHolder,
+		Stray:           f.Stray,
+		Excused:         f.Excused,
 	}.Recovered(at)
 }

@@ -55,6 +55,8 @@ type Finding struct {
 	Unconfirmed     bool      `json:"unconfirmed,omitempty"`
 	RenewalsStopped bool      `json:"renewals_stopped,omitempty"`
 	SecondHolder    bool      `json:"second_holder,omitempty"`
+	Stray           bool      `json:"stray,omitempty"`
+	Excused         bool      `json:"excused,omitempty"`
 }
 
 // jsonNodeFinding is about some nodes, or about all if Nodes is empty.
@@ -114,5 +116,7 @@ func FindingOf(f inspect.Finding) Finding {
 		Unconfirmed:     f.Unconfirmed,
 		RenewalsStopped: f.RenewalsStopped,
 		SecondHolder:    f.SecondHolder,
+		Stray:           f.Stray,
+		Excused:         f.Excused,
 	}
 }

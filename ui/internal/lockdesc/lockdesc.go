@@ -30,7 +30,7 @@ type Description struct {
 func Of(l *inspect.Lock, now time.Time) Description {
 	held := WithLastHolder(l)
 	return Description{
-		Status:  StatusOf(l),
+		Status:  l.Status(),
 		Holders: HoldersOf(held),
 		TTL:     TTLOf(held, now),
 		Votes:   VotesOf(l),

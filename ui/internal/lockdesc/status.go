@@ -1,46 +1,45 @@
 package lockdesc
 
 import (
-	"slices"
-
 	"dlock/inspect"
-	"dlock/inspect/evidence"
 	"dlock/ui/internal/text"
 )
 
-// StatusOf is the status that a person reads. A possible loss comes before its symptoms: the locks that
-// one restart lost then read alike. JSON and metrics have [inspect.Lock.Status], which alerts depend on.
-func StatusOf(l *inspect.Lock) inspect.Status { return Shown(l, l.Status()) }
+// Screen is a kind of output for people.
+type Screen uint8
 
-// Shown is [StatusOf] for a lock that was assessed to have a status.
-func Shown(l *inspect.Lock, s inspect.Status) inspect.Status {
-	isSymptom := s.Name == inspect.StatusPartial || s.Name == inspect.StatusNoExpiry
-	if !isSymptom || l.State != inspect.Partial || l.Muted {
-		return s
+// A command prints once, and the live view refreshes.
+const (
+	Printed Screen = iota
+	Live
+)
+
+// The names that several statuses share on a screen.
+const (
+	Held = string(inspect.StatusHeld)
+	Free = "free"
+)
+
+// Name is what a screen calls a status, in lower case. l is the lock that has it, or nil in a legend or a count.
+//
+// EXPIRING is only a mark on a held lock. HOT only compares holds with the refresh interval, and would come and go under
+// a steady load, so the live view says what the last refresh found.
+func (on Screen) Name(s inspect.Status, l *inspect.Lock) string {
+	isGone := l != nil && l.State == inspect.Expired
+	hasNoKnownHold := isGone && l.GoneAt.IsZero() && len(l.Owners) == 0
+	switch {
+	case s.Name == inspect.StatusExpiring:
+		return Held
+	case on != Live:
+	case s.Name == inspect.StatusHot && !isGone:
+		return Held
+	case s.Name == inspect.StatusHot, s.Name == inspect.StatusReleased:
+		return Free
+	case s.Name == inspect.StatusExpired && hasNoKnownHold:
+		return Free
 	}
-	isLoss := func(f inspect.Finding) bool { return f.ID == evidence.FindingLost }
-	if slices.ContainsFunc(l.Findings, isLoss) {
-		return inspect.Status{Name: inspect.StatusLost, Unconfirmed: true}
-	}
-	return s
+	return s.String()
 }
 
-// OnScreen is a status as screens name it. EXPIRING is only a mark on a held lock there.
-func OnScreen(s inspect.Status) inspect.Status {
-	if s.Name == inspect.StatusExpiring {
-		s.Name = inspect.StatusHeld
-	}
-	return s
-}
-
-// InLiveView is [OnScreen] for a screen that refreshes. HOT only compares holds with the refresh interval, and would
-// come and go under a steady load. The view has its own, steady label for a lock that keeps changing hands.
-func InLiveView(s inspect.Status) inspect.Status {
-	if s.Name == inspect.StatusHot {
-		s.Name = inspect.StatusHeld
-	}
-	return OnScreen(s)
-}
-
-// StatusCell is the status in capitals, as screens name it.
-func (d Description) StatusCell() text.Safe { return text.Capitals(OnScreen(d.Status).String()) }
+// StatusCell is the status in capitals, as commands print it.
+func (d Description) StatusCell() text.Safe { return text.Capitals(Printed.Name(d.Status, nil)) }

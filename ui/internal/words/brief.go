@@ -44,9 +44,9 @@ func (b Briefing) findingsKey() text.Safe { return cmp.Or(b.FindingsKey, "4") }
 // OfLock is the brief of a lock. Its only advice is that of a finding: the next step is part of the
 // answer of dlock why.
 func (b Briefing) OfLock(l *inspect.Lock) Brief {
-	status := lockdesc.StatusOf(l)
+	status := l.Status()
 	d := Describe(b, l)
-	r := Brief{Head: Fact{Label: StatusWord(lockdesc.InLiveView(status)), Text: b.Why(b.Snapshot, l, b.Now)}}
+	r := Brief{Head: Fact{Label: text.Capitals(lockdesc.Live.Name(status, l)), Text: b.Why(b.Snapshot, l, b.Now)}}
 	explained := explain(&r, l, status)
 	r.Do.Label = "action"
 	r.Do.Kind = FactAction

@@ -154,8 +154,9 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 		head := Fact{Label: "FAILOVER", Text: Prose(f.Text)}
 		all = append(all, advising(headFailover, head, Prose(f.Advice), note(Prose(f.Text))))
 	}
-	if s, ok := lost.status(b.Now); ok {
-		all = append(all, advising(headLoss, Fact{Label: StatusWord(s), Text: lost.Text(b.Now)},
+	label, isLost := lost.label(b.Now)
+	if isLost {
+		all = append(all, advising(headLoss, Fact{Label: label, Text: lost.Text(b.Now)},
 			"Press 3 to list the lost locks. Check whether their holders are running.", Fact{}))
 	}
 	if t.Up()-len(Voiceless(t)) < t.Quorum && !Pending(t) {

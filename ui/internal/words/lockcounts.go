@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 )
 
@@ -124,7 +123,7 @@ func (c *Census) AddHints(l *inspect.Lock, n int) {
 		h.likely += n
 	}
 
-	switch s := lockdesc.StatusOf(l); {
+	switch s := l.Status(); {
 	case !s.Problem():
 	case h.worst.n == 0 || s.Rank() < h.status.Rank():
 		h.worst = sample{n, l}

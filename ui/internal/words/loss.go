@@ -101,19 +101,19 @@ func LossOf(s *inspect.Snapshot) Loss {
 	return l
 }
 
-// status sums the loss up, if there is one. A certain loss comes before a possible one.
-func (l Loss) status(now time.Time) (s inspect.Status, ok bool) {
+// label sums the loss up, if there is one. A certain loss comes before a possible one.
+func (l Loss) label(now time.Time) (word text.Safe, ok bool) {
 	if l.locks > 0 && now.Sub(l.at) < lossShown {
-		return inspect.Status{Name: inspect.StatusLost, Unconfirmed: !l.certain}, true
+		return Lost + onlyIf(!l.certain, "?"), true
 	}
 	wasEvicted := l.evicted > 0 && now.Sub(l.evictedAt) < lossShown
-	return inspect.Status{Name: inspect.StatusLost, Unconfirmed: l.notified == 0}, wasEvicted
+	return Lost + onlyIf(l.notified == 0, "?"), wasEvicted
 }
 
 // Text describes the loss, "" if there is none.
 func (l Loss) Text(now time.Time) text.Safe {
 	least := onlyIf(l.more, "at least ")
-	switch _, ok := l.status(now); {
+	switch _, ok := l.label(now); {
 	case !ok:
 		return ""
 	case l.locks == 0 || now.Sub(l.at) >= lossShown:

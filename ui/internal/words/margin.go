@@ -6,18 +6,18 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// AddVotes counts a lock towards the margin of the deployment.
-func (c *Census) AddVotes(l *inspect.Lock) {
+// AddVotes counts n locks like l towards the margin of the deployment.
+func (c *Census) AddVotes(l *inspect.Lock, n int) {
 	if l.Votes.Agree == l.Votes.Of {
 		return
 	}
 	if mayBeHeldWithoutQuorum(l) {
-		c.withoutQuorum++
+		c.withoutQuorum += n
 	}
 	if c.weakest == nil {
 		c.weakest = new(inspect.Margin)
 	}
-	c.weakest.Add(l)
+	c.weakest.AddAlike(l, n)
 }
 
 // mayBeHeldWithoutQuorum reports whether a client may be working under a lock that has no known quorum. The attempts

@@ -8,9 +8,6 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// twoHolders is a status that events and summaries name too.
-var twoHolders = inspect.Status{Name: inspect.StatusTwoHolders, Unconfirmed: true}
-
 // StatusWord is a status in capitals, with a question mark if it is unconfirmed.
 func StatusWord(s inspect.Status) text.Safe {
 	return text.Capitals(s.Name) + onlyIf(s.Unconfirmed, "?")
@@ -57,12 +54,12 @@ const (
 // FindingName is a finding's ID, after the status that it causes if that has another name.
 func FindingName(f inspect.Finding) text.Safe {
 	if f.ID == evidence.FindingRetaken {
-		return StatusWord(twoHolders) + " (" + text.Clean(f.ID) + ")"
+		return text.Capitals(inspect.StatusTwoHolders) + "? (" + text.Clean(f.ID) + ")"
 	}
 	if f.ID == evidence.FindingOverrun && f.Severity == inspect.High {
-		return StatusWord(inspect.Status{Name: inspect.StatusTwoHolders}) + " (" + text.Clean(f.ID) + ")"
+		return text.Capitals(inspect.StatusTwoHolders) + " (" + text.Clean(f.ID) + ")"
 	}
-	if f.ID == evidence.FindingPartial && f.At != 0 {
+	if f.ID == evidence.FindingPartial && f.Stray {
 		return StatusWord(inspect.CopiesStray.Status()) + " (" + text.Clean(f.ID) + ")"
 	}
 	return text.Clean(f.ID)

@@ -34,7 +34,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return "this key is a possible lock"
 	case v.Live && status.Name == inspect.StatusTwoHolders:
 		return whyTwoHolders(l)
-	case v.Live && lockdesc.StatusOf(l).Name == inspect.StatusLost:
+	case v.Live && status.Name == inspect.StatusLost:
 		return howLost(l) + "; " + stillRunning(1)
 	case WhyNoOwner(l) != "":
 		return WhyNoOwner(l)

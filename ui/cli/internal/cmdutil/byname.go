@@ -115,7 +115,7 @@ func (m NameMatches) Hint(name string) string {
 	}
 	var listed text.Safe
 	for _, l := range locks[:min(len(locks), mostNamed)] {
-		status := words.StatusWord(lockdesc.OnScreen(lockdesc.StatusOf(l)))
+		status := text.Capitals(lockdesc.Printed.Name(l.Status(), l))
 		listed = words.Join(", ", listed, text.Argument(l.ID.Key)+" is "+status)
 	}
 	if len(locks) > mostNamed {

@@ -20,7 +20,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/who"
 	"dlock/ui/cli/internal/clitest/harness"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui"
 )
@@ -213,7 +212,7 @@ func (s keyspaceSite) view() wordsByKey {
 			return isSearched(shown)
 		})
 		for _, l := range last.Locks {
-			statuses[l.ID.Key] = string(words.StatusWord(lockdesc.StatusOf(l)))
+			statuses[l.ID.Key] = string(words.StatusWord(l.Status()))
 		}
 		return nil
 	})

@@ -81,8 +81,8 @@ func (n *shorteningInspector) needsRow(now time.Time, l *inspect.Lock) bool {
 		failsBy := func(word string) bool { return s.FailsCheck(l, word) }
 		return l.Status().Problem() || l.InLeak() || slices.ContainsFunc(n.failOn, failsBy)
 	}
-	healthy := []inspect.Status{{Name: inspect.StatusHeld}, {Name: inspect.StatusHot}, {Name: inspect.StatusPerhaps}}
-	return !l.OnlyFound || !slices.Contains(healthy, l.Status()) || len(l.WaiterList) > 0
+	healthy := []inspect.StatusName{inspect.StatusHeld, inspect.StatusHot, inspect.StatusPerhaps}
+	return !l.OnlyFound || !slices.Contains(healthy, l.Status().Name) || len(l.WaiterList) > 0
 }
 
 // admit counts a lock as a row of its group, or else as omitted.

@@ -128,7 +128,7 @@ var voteFindings = map[inspect.StatusName]string{
 
 // isInState reports whether a finding's text is the explanation of the state.
 func isInState(l *inspect.Lock, f inspect.Finding) bool {
-	id, isAboutVotes := voteFindings[lockdesc.StatusOf(l).Name]
+	id, isAboutVotes := voteFindings[l.Status().Name]
 	return isAboutVotes && f.ID == id && len(l.Owners) > 0
 }
 
@@ -137,7 +137,7 @@ func hasVotesInText(l *inspect.Lock) bool {
 	if len(l.Owners) == 0 {
 		return false
 	}
-	switch lockdesc.StatusOf(l).Name {
+	switch l.Status().Name {
 	case inspect.StatusHeld, inspect.StatusDegraded, inspect.StatusPartial, inspect.StatusStray:
 		return true
 	}

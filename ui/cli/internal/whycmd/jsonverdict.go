@@ -37,7 +37,7 @@ func verdictOf(s *diagnosis.Survey, w diagnosis.Writer, c diagnosis.Case, answer
 	warning := diagnosis.Step{Advice: s.TwoHoldersWarning(c.Lock, w.Voice)}
 	return jsonVerdict{
 		Key:           document.KeyOf(c.Lock.ID.Key),
-		Status:        c.WorstStatus().String(),
+		Status:        c.Status.String(),
 		Problem:       hasProblem(s, c),
 		Text:          string(answer.Sentence),
 		Evidence:      newEvidence(answer),
@@ -100,7 +100,7 @@ func sharedVerdict(w diagnosis.Writer, degraded []*diagnosis.Case) jsonVerdict {
 	first := degraded[0]
 	return jsonVerdict{
 		Key:       document.KeyOf(first.Lock.ID.Key),
-		Status:    first.WorstStatus().String(),
+		Status:    first.Status.String(),
 		Problem:   true,
 		Text:      string(diagnosis.DegradedSentence(degraded, w.Voice)),
 		jsonSteps: newSteps(diagnosis.Step{Advice: diagnosis.DegradedAdvice(len(degraded))}),
@@ -129,7 +129,7 @@ func askedVerdict(s *diagnosis.Survey, w diagnosis.Writer) jsonVerdict {
 
 	v := verdictOf(s, w, *s.Cause, answer)
 	v.Key = document.KeyOf(s.Asked.Lock.ID.Key)
-	v.Status = s.Asked.WorstStatus().String()
+	v.Status = s.Asked.Status.String()
 	v.Problem = hasProblem(s, *s.Asked) || lacksLeader && s.LacksLeaderForLong()
 	if s.Cause != s.Asked {
 		v.Cause = new(document.KeyOf(s.Cause.Lock.ID.Key))
@@ -160,7 +160,7 @@ func ambiguousVerdict(s *diagnosis.Survey, w diagnosis.Writer) jsonVerdict {
 	list.Step.Advice = "" // it refers to this document
 	return jsonVerdict{
 		Key:       document.KeyOf(s.Asked.Lock.ID.Key),
-		Status:    s.Asked.WorstStatus().String(),
+		Status:    s.Asked.Status.String(),
 		Problem:   hasProblem(s, *s.Asked),
 		Text:      string(words.Join(" ", list.Title, keys)),
 		jsonSteps: newSteps(list.Step, s.OtherKeys(w)),

@@ -33,6 +33,7 @@ func New() *Scene {
 // The caller may change it.
 func (s *Scene) Add(key string, a inspect.Assessment) *inspect.Lock {
 	a.Status.Name, a.Age.Latest = cmp.Or(a.Status.Name, inspect.StatusHeld), cmp.Or(a.Age.Latest, Now.Add(-14*time.Second))
+	a.Hold = cmp.Or(a.Hold, a.Status)
 	expiry := inspect.Expiry{At: Now.Add(40 * time.Minute)}
 	l := &inspect.Lock{
 		ID: inspect.ID{Key: key}, Library: dialect.Unknown, Type: "string", State: inspect.Held, Expiry: expiry, Votes: inspect.Votes{Need: 1, Agree: 1, Of: 1},

@@ -10,7 +10,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/inspect/evidence"
 )
 
 // Want is what is true of one lock.
@@ -98,6 +97,7 @@ var recipes = []recipe{
 	{"PARTIAL", true, "hff", found("partial", inspect.Medium)},
 	{"UNKNOWN", true, "huf", found("unknown", inspect.High)},
 	{"DEGRADED", true, "hhf", flagged(inspect.Degraded)},
+	{"LOST?", true, "hff", found("lost", inspect.Medium)},
 	{"LOST?", true, "fff", ended(inspect.Released, "possibly evicted; the holder may still be working")},
 	{"CHAINED", false, "hhh", found("chained", inspect.Low)},
 	{"LEAKED", false, "hhh", found("leaked", inspect.Low)},
@@ -112,7 +112,7 @@ var recipes = []recipe{
 	{"HELD", false, "hhh", func(*inspect.Lock) {}},
 	{"STRAY", false, "hff", func(l *inspect.Lock) {
 		found("partial", inspect.Low)(l)
-		l.Findings[0].At = evidence.MomentOf(l.Copies[0].SampledAt)
+		l.Findings[0].Stray = true
 	}},
 	{"PERHAPS", false, "hhh", found("perhaps", inspect.Low, inspect.Perhaps)},
 	{"EXPIRED", false, "fff", ended(inspect.Ended, "")},

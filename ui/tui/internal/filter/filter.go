@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/tui/internal/lockinfo"
 )
 
 // Filter is what the filter line means: every term must hold. It is cheap
@@ -70,7 +70,7 @@ func (f Filter) Unknown(nodes []inspect.NodeStatus) text.Safe {
 		switch t.Field {
 		case "state":
 			statuses := fn.Map(inspect.Statuses(), inspect.Status.String)
-			known = slices.Concat(statuses, []string{lockinfo.Free}, SignWords, FlagWords, kindWords, NodeStateWords)
+			known = slices.Concat(statuses, []string{lockdesc.Free}, SignWords, FlagWords, kindWords, NodeStateWords)
 		case "flag":
 			known = slices.Concat(SignWords, FlagWords, kindWords)
 		case "node":
@@ -105,7 +105,7 @@ var StatusNames = func() (names []inspect.StatusName) {
 
 // StateWords are the statuses that state: looks for.
 func StateWords() []string {
-	return append(fn.Map(StatusNames, func(name inspect.StatusName) string { return string(name) }), lockinfo.Free)
+	return append(fn.Map(StatusNames, func(name inspect.StatusName) string { return string(name) }), lockdesc.Free)
 }
 
 // The other words that state: and flag: look for, of locks, nodes and events.

@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/words"
 )
 
@@ -34,7 +33,7 @@ func needsAttention(f *inspect.Finding, ofProblem bool) bool {
 // IsToCheck reports whether the header counts a finding. l is its lock, or nil for a finding about nodes.
 func IsToCheck(f *inspect.Finding, l *inspect.Lock) bool {
 	if l != nil {
-		return needsAttention(f, lockdesc.StatusOf(l).Problem())
+		return needsAttention(f, l.Status().Problem())
 	}
 	isAboutWorkingNode := f.ID == evidence.FindingNoPersistence || f.ID == evidence.FindingRestarted
 	return needsAttention(f, !isAboutWorkingNode)

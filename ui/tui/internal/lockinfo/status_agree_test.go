@@ -24,7 +24,6 @@ import (
 	"dlock/lockcore/testdata/seedtest"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/document"
-	"dlock/ui/internal/lockdesc"
 )
 
 // The view and the exporter have watched the trouble, while ls, get and why start after it. All must give a lock the
@@ -226,12 +225,8 @@ func statusesIn(t *testing.T, s inspect.Snapshot) map[string]inspect.Status {
 	for i, l := range s.Locks {
 		status := l.Status()
 		why := diagnosis.NewSurvey(s, diagnosis.Run{Began: s.At, Keys: []string{l.ID.Key}}, s.Assess)
-		if doc.Locks[i].Status != status.String() || why.Asked.WorstStatus() != status {
-			t.Errorf("%s is %s, in JSON %s, and in why %s", l.ID.Key, status, doc.Locks[i].Status, why.Asked.WorstStatus())
-		}
-		shown := lockdesc.StatusOf(l)
-		if RowStatus(l) != shown && l.State != inspect.Expired || shown != status && shown.Name != inspect.StatusLost {
-			t.Errorf("%s is %s, in its row %s, and in ls %s", l.ID.Key, status, RowStatus(l), shown)
+		if doc.Locks[i].Status != status.String() || why.Asked.Status != status {
+			t.Errorf("%s is %s, in JSON %s, and in why %s", l.ID.Key, status, doc.Locks[i].Status, why.Asked.Status)
 		}
 		isExported := func(p metrics.Problem) bool { return p.Lock == l && p.Status == status }
 		isScanned := s.Scan.Passes > 0 // the exporter counts nothing before that
@@ -239,7 +234,7 @@ func statusesIn(t *testing.T, s inspect.Snapshot) map[string]inspect.Status {
 			t.Errorf("%s is %s, and the exporter has %v", l.ID.Key, status, exporter.Problems())
 		}
 		if l.State != inspect.Expired || status.Name == inspect.StatusStray {
-			statuses[l.ID.Key] = shown
+			statuses[l.ID.Key] = status
 		}
 	}
 	return statuses

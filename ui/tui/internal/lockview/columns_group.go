@@ -64,7 +64,7 @@ func (g *GroupRow) afterSize(sc *screen.Context) text.Safe {
 		return " + " + text.Count(g.possible) + " possible"
 	// The screen's header counts the long holds, so the row shows how many of them are in this group.
 	case g.isQuiet && g.longHeld > 0:
-		return ", " + text.Count(g.longHeld) + " " + words.StatusWord(inspect.Status{Name: inspect.StatusLongHeld})
+		return ", " + text.Count(g.longHeld) + " " + text.Capitals(inspect.StatusLongHeld)
 	case rate > 0:
 		return ", " + sc.Glyph.AtLeast + text.Count(rate) + "/min"
 	}

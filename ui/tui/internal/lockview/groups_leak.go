@@ -22,7 +22,7 @@ func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
 	for _, i := range f.ranked {
 		g := f.members.Values[i].group
 		lead := f.cases[locks[i].ID]
-		isLead := lead.current && lead.Status.Name == inspect.StatusLeak
+		isLead := lead.current && lead.Hold.Name == inspect.StatusLeak
 		if !isLead || leakOfGroup(rows, g) != nil {
 			continue
 		}
@@ -34,7 +34,7 @@ func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
 		}
 		if f.isRecent(g.largeLeakAt) {
 			g.leakIndex = len(rows)
-			rows = append(rows, &GroupRow{Pattern: g.pattern, problem: inspect.Known(lead.Status), first: locks[i], firstCase: lead})
+			rows = append(rows, &GroupRow{Pattern: g.pattern, problem: inspect.Known(lead.Hold), first: locks[i], firstCase: lead})
 		}
 	}
 	return rows

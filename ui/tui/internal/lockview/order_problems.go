@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/words"
 )
 
@@ -122,14 +121,9 @@ func surveyOf(s inspect.Snapshot, indexes []int, omitted []*inspect.Lock) cases 
 	for n, i := range indexes {
 		s.Locks[n] = all[i]
 	}
-	assess := func(l *inspect.Lock) inspect.Assessment {
-		a := s.Assess(l)
-		a.Status = lockdesc.StatusOf(l)
-		return a
-	}
 	// Tell the survey that a trace has run, even if none has. Otherwise it could list a lock as a suspect only because
 	// the lock's waiters are unknown. The summary in the panel says "waiters unknown" instead.
-	survey := diagnosis.NewSurvey(s, diagnosis.Run{Began: s.At, Traced: time.Second, OfLiveView: true}, assess)
+	survey := diagnosis.NewSurvey(s, diagnosis.Run{Began: s.At, Traced: time.Second, OfLiveView: true}, s.Assess)
 	survey.CountInLeaks(omitted)
 
 	listed := make(cases)

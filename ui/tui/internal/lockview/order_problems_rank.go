@@ -38,8 +38,8 @@ type severity struct {
 func severityOf(c *diagnosis.Case) severity {
 	s := severity{class: c.Class(), suspicion: c.Suspicion, leak: c.LeakGroup()}
 	s.outlasts = s.class == diagnosis.Suspect && c.OutlastsSimilar
-	if c.Status.Problem() {
-		s.problem = c.Status
+	if c.Hold.Problem() {
+		s.problem = c.Hold
 	}
 	return s
 }
@@ -59,7 +59,7 @@ func keptCase(earlier *diagnosis.Case, latest diagnosis.Case) *diagnosis.Case {
 		return earlier
 	}
 	kept := latest
-	if ranksByName(kept.Status) {
+	if ranksByName(kept.Hold) {
 		kept.Demand = inspect.Demand{}
 	}
 	return &kept

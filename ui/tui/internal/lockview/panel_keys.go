@@ -2,7 +2,6 @@ package lockview
 
 import (
 	"dlock/inspect"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
@@ -52,7 +51,7 @@ func traceWouldSettle(l *inspect.Lock) bool {
 	if l.TraceResult != nil || !l.OnRedis() {
 		return false
 	}
-	s := lockdesc.StatusOf(l)
+	s := l.Status()
 	suspected := s.Unconfirmed && s.Name != inspect.StatusLost // the server may have dropped the key, as by eviction, which a trace cannot confirm
 	stuck := l.Overdue() || l.HoldStatus().Name == inspect.StatusLongHeld || s.Name == inspect.StatusNoExpiry
 	mayHaveWaiters := l.LikelyAwaited() || stuck && !l.Waiters.Known

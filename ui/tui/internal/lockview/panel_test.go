@@ -97,8 +97,8 @@ func TestADegradedLockKeepsItsAdviceWhenTheSurveyListsIt(t *testing.T) {
 	sc := show(v, s, 120, 36)
 	sc.CaseOf = v.CaseOf
 	c, listed := v.CaseOf(l)
-	if !listed || c.IsOnlyDegraded() {
-		t.Fatalf("listed is %t; the survey should list the lock, and take its votes for a race", listed)
+	if !listed || !c.IsOnlyDegraded() {
+		t.Fatalf("listed is %t; the survey should list the lock, with its missing votes", listed)
 	}
 
 	panel := strings.Join(panelOf(sc, l).lines(sc, 120, 30), "\n")

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
@@ -97,7 +96,7 @@ func (v *View) troubleOf(sc *screen.Context) trouble {
 func (p worstProblem) fact(sc *screen.Context, where text.Safe) words.Fact {
 	const longest = 30
 	key := sc.TruncateMiddle(screen.Live.Key(p.lock.ID.Key), longest)
-	what := words.StatusWord(lockdesc.StatusOf(p.lock)) + " on " + key + where
+	what := words.StatusWord(p.lock.Status()) + " on " + key + where
 	others := sc.Counts.Trouble - 1
 	more := fn.OnlyIf(others > 0, ", and "+words.Plural(others, "more problem", "more problems"))
 	how := sc.NextProblem

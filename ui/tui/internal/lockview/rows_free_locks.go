@@ -66,7 +66,7 @@ func (v *View) FreeLocks() (free []*inspect.Lock) {
 // isFreeAfterOverlap reports whether a lock is free, and had two holders at once. Only a trace detects that problem, so
 // the snapshots, which come from polling, soon drop the lock, and the view must keep its row.
 func isFreeAfterOverlap(l *inspect.Lock) bool {
-	return l.State == inspect.Expired && l.Status() == inspect.Status{Name: inspect.StatusTwoHolders}
+	return l.State == inspect.Expired && l.Status().String() == string(inspect.StatusTwoHolders)
 }
 
 // withoutDemand returns a copy of a lock that snapshots no longer list, without its waiters and most findings, which

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/tui/internal/lockinfo"
 )
 
@@ -43,7 +42,7 @@ func (f *folder) fittingStuckRows(o *Arrangement, rows, stuck []int) int {
 	for _, i := range stuck {
 		m := &f.members.Values[i]
 		if m.problem {
-			shared[likeness{m.group, lockdesc.StatusOf(o.Snap.Locks[i])}] = true
+			shared[likeness{m.group, o.Snap.Locks[i].Status()}] = true
 		}
 	}
 	return max(0, free-len(shared))

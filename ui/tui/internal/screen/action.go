@@ -6,7 +6,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/holder"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
@@ -129,7 +128,7 @@ func (sc *Context) hasOnlyOldTrace(l *inspect.Lock) bool {
 // afterHolderCheck is the action once the holder command has reported on the holder, or "".
 func (sc *Context) afterHolderCheck(l *inspect.Lock) text.Safe {
 	state := sc.HolderState(l)
-	status := lockdesc.StatusOf(l).Name
+	status := l.Status().Name
 	switch {
 	case state == "", l.Habits.Session: // its store has advice of its own, and may allow no release
 	case state == holder.Gone:

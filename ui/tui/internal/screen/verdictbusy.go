@@ -5,6 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/tui/internal/lockinfo"
 )
 
@@ -32,7 +33,7 @@ func (sc *Context) hasNothingToReport(v *Verdict) bool {
 	hasAlarm := v.Class() != diagnosis.Other || seriousFinding(l) != nil || v.WasDeletedByOther()
 	isUnsettled := sc.Unsettled != nil && sc.Unsettled.ID == l.ID
 	hasDoubt := l.Muted || isUnsettled || sc.MayMissLocks() || sc.HolderState(l) != ""
-	isHeldOrFree := lockinfo.RowStatus(l).Name == inspect.StatusHeld || lockinfo.IsFree(l)
+	isHeldOrFree := lockinfo.StatusName(l) == lockdesc.Held || lockinfo.IsFree(l)
 	return isHeldOrFree && hasPlainConclusion && !hasAlarm && !hasDoubt
 }
 
