@@ -170,7 +170,10 @@ func (all Verdicts) Of(l *inspect.Lock) (Verdict, bool) {
 
 // Found is the status that the hold had.
 func (v Verdict) Found() inspect.Status {
-	return inspect.Status{Name: v.Status, Unconfirmed: v.Unconfirmed}
+	if v.Unconfirmed {
+		return inspect.StatusNamed(v.Status + "?")
+	}
+	return inspect.StatusNamed(v.Status)
 }
 
 // isSameHold needs both a random token and an unchanged expiry. Workers that write 1 may share a fixed

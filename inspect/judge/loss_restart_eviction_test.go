@@ -387,14 +387,14 @@ func TestYoungHoldLostInAFlushOfTwoNodes(t *testing.T) {
 }
 
 // Alerts and scripts match these statuses.
-func TestOnlyAConfirmedLossChangesTheStatusOfAPartialLock(t *testing.T) {
+func TestALossComesBeforeTheStatusOfItsRemainingCopies(t *testing.T) {
 	for name, c := range map[string]struct {
 		stored      says
 		want, muted string
 	}{
 		"a token":            {has("7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d", time.Hour), "lost", "lost"},
-		"a name":             {has("worker-1", time.Hour), "partial", "partial"},
-		"a name with no TTL": {hasForever("worker-2"), "no-expiry", "no-expiry"},
+		"a name":             {has("worker-1", time.Hour), "lost?", "partial"},
+		"a name with no TTL": {hasForever("worker-2"), "lost?", "no-expiry"},
 	} {
 		s := newStage(t, 3, Rules{})
 		s.step(all(3, c.stored)...)

@@ -24,6 +24,8 @@ type Quorum struct {
 
 	// hasVotes is false for a cluster and for sentinels, which have no vote to lose.
 	hasVotes bool
+	// perLock is how many nodes one lock needs, which differs from Needed in a cluster.
+	perLock int
 }
 
 // Quorum follows from the nodes and their findings, so recordings and saved documents have it too.
@@ -33,6 +35,7 @@ func (s *Snapshot) Quorum() Quorum {
 		Nodes:    len(t.Nodes),
 		Needed:   t.Needed(),
 		hasVotes: t.Topology != evidence.Cluster && t.Topology != evidence.Sentinel,
+		perLock:  t.Quorum,
 	}
 	for i := range t.Nodes {
 		n := &t.Nodes[i]
@@ -89,11 +92,26 @@ func (q Quorum) Spare() int { return q.Granting - q.Needed }
 // Tolerated is how many failures the deployment survives when all its nodes work.
 func (q Quorum) Tolerated() int { return q.Nodes - q.Needed }
 
+// Suffice reports whether so many nodes are a quorum for one lock.
+func (q Quorum) Suffice(nodes int) bool { return nodes >= max(1, q.perLock) }
+
 // CanRead reports whether enough nodes have replied to show every held lock.
 func (q Quorum) CanRead() bool { return q.Readable >= q.Needed }
 
+// CanReadSome reports whether enough nodes have replied to show a held lock. In a cluster, one shard is enough.
+func (q Quorum) CanReadSome() bool { return q.Suffice(q.Readable) }
+
+// MayRead is [Quorum.CanRead] if all pending nodes reply.
+func (q Quorum) MayRead() bool { return q.Readable+q.Pending >= q.Needed }
+
+// SpareReadable is [Quorum.Spare] for locks that are held already, which a node keeps even if it grants no others.
+func (q Quorum) SpareReadable() int { return q.Readable - q.Replicas - q.Needed }
+
+// SpareReachable is how many more nodes may go down before too few are reachable, readable or not.
+func (q Quorum) SpareReachable() int { return q.Readable + q.Unreadable - q.Needed }
+
 // OnlyUnreadable reports whether too few nodes can be read, although enough are reachable.
-func (q Quorum) OnlyUnreadable() bool { return !q.CanRead() && q.Readable+q.Unreadable >= q.Needed }
+func (q Quorum) OnlyUnreadable() bool { return !q.CanRead() && q.SpareReachable() >= 0 }
 
 // HidesAllLocks reports whether all nodes were queried, and too few have replied to prove that any lock is held.
 func (q Quorum) HidesAllLocks() bool {

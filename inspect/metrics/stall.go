@@ -19,7 +19,7 @@ type lastRead struct {
 	at    time.Time
 }
 
-func isRead(s *inspect.Snapshot) bool { return s.Scan.Passes > 0 && s.Target.Up() >= s.Target.Needed() }
+func isRead(s *inspect.Snapshot) bool { return s.Scan.Passes > 0 && s.Quorum().CanRead() }
 
 // keepProblems remembers the tally of a snapshot, or adds the last known problems to it if too few nodes were read.
 func (r *lastRead) keepProblems(t *tally, s *inspect.Snapshot) {

@@ -205,7 +205,7 @@ func (h *watched) whyUnguarded(c Conditions, g *inspect.Guard) Reason {
 	}
 
 	// A new holder has to write to one node of any quorum. Only the release of a unique token can do with those.
-	hasQuorum := h.need == guardWanted && nodes[judge.Watching] >= max(1, h.first.Votes.Need)
+	hasQuorum := h.need == guardWanted && nodes[judge.Watching] > 0 && h.first.Votes.Suffice(nodes[judge.Watching])
 	switch {
 	case hasQuorum:
 		return Selected

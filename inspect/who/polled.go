@@ -125,7 +125,7 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 		p.stuck = make(map[string]*stuckLock)
 		p.gaps = make(map[string]Gap)
 		p.polling.Began = s.At
-	} else if pause := s.At.Sub(last.At); s.Target.Up() < s.Target.Needed() || pause > usualGap {
+	} else if pause := s.At.Sub(last.At); !s.Quorum().CanRead() || pause > usualGap {
 		p.polling.addBlind(last.At, s.At)
 		p.blindAt = s.At
 	} else if since, stalled := stalledSince(&s); stalled {
@@ -241,8 +241,8 @@ func (p *Polled) recordGap(e *inspect.Event, last *inspect.Snapshot) {
 func (p *Polled) lacksQuorum() (lacks, polled bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t := p.polling.Last.Target
-	return len(t.Nodes) > 0 && t.Up() < t.Needed(), len(t.Nodes) > 0
+	q := p.polling.Last.Quorum()
+	return q.Nodes > 0 && !q.CanRead(), q.Nodes > 0
 }
 
 // current returns the last snapshot, unless it is old: the live view passes on none between two traces.

@@ -58,7 +58,7 @@ func possibleVotes(l *inspect.Lock) int {
 func hasBlockingToken(l *inspect.Lock) bool {
 	possible := possibleVotes(l)
 	stored := countAnswers(l, inspect.AnswerHeld)
-	blocksQuorum := possible >= l.Votes.Need && possible-stored < l.Votes.Need
+	blocksQuorum := l.Votes.Suffice(possible) && !l.Votes.Suffice(possible-stored)
 	return len(l.Owners) > 0 && !l.Shared && blocksQuorum
 }
 
@@ -77,7 +77,7 @@ func (v *voters) recordRead(states map[string]*inspect.Lock) (writtenElsewhere *
 	v.noQuorum = false
 	tokens := make(map[string]blockingToken)
 	for key, l := range states {
-		if possibleVotes(l) < l.Votes.Need {
+		if !l.Votes.Suffice(possibleVotes(l)) {
 			v.noQuorum = true
 			return nil
 		}

@@ -115,7 +115,7 @@ func (f *fleet) update(msg tea.Msg) cmd {
 
 func (f *fleet) onKey(k draw.Key) cmd {
 	a := f.focus
-	overview := f.joint() && (a.inOverview() || f.atTop() && words.QuorumLost(f.worst().shown.Target))
+	overview := f.joint() && (a.inOverview() || f.atTop() && f.worst().shown.Quorum().HidesAllLocks())
 	next := a.onKey(k)
 	if overview && a.view == viewNodes && a.from == a.home { // not by enter on a row
 		f.focus = f.worst() // no row is selected, and the screen has warned of these nodes
@@ -264,7 +264,7 @@ func (a *App) health() int {
 	t := a.shown.Target
 	isProblem := func(l inspect.Leadership) bool { return l.IsProblem(a.shown.At) }
 	worstFirst := []bool{
-		a.broken != "" || words.QuorumLost(t) || words.NoNewLocks(&a.shown) != "",
+		a.broken != "" || a.shown.Quorum().HidesAllLocks() || words.NoNewLocks(&a.shown) != "",
 		slices.ContainsFunc(a.shown.Leaders, isProblem),
 		a.counts.Trouble > 0,
 		!a.loaded || a.shown.Blind(),

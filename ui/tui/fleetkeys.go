@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 )
@@ -117,8 +116,7 @@ func (f *fleet) isProblem(i int) bool {
 func (f *fleet) message(sc *screen.Context) string {
 	panel := f.focus.showsPanel()
 	for _, a := range slices.SortedStableFunc(slices.Values(f.apps), byHealth) {
-		t := a.shown.Target
-		if words.QuorumLost(t) && !panel {
+		if a.shown.Quorum().HidesAllLocks() && !panel {
 			return sc.MessageLine(sc.Alarm, a.name()+": "+a.counts.Quorum(&a.shown))
 		}
 		nodeProblem := fn.OnlyIf(!panel && a.view != viewFindings, a.screenContext().NodeTrouble())

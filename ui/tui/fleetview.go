@@ -81,8 +81,8 @@ func (f *fleet) Header(sc *screen.Context) []string {
 	l := draw.NewLine(sc.Layout.Width).Add(sc.Dim, "  "+text.Count(len(others))+" more:")
 	for _, a := range others {
 		l.Add(sc.Plain, "  "+a.name())
-		if words.QuorumLost(a.shown.Target) {
-			l.Add(sc.Plain, " ").Add(sc.Alarm, screen.NoQuorumTag(a.shown.Target))
+		if a.shown.Quorum().HidesAllLocks() {
+			l.Add(sc.Plain, " ").Add(sc.Alarm, screen.NoQuorumTag(a.shown.Quorum()))
 		} else if words.NoNewLocks(&a.shown) != "" {
 			l.Add(sc.Plain, " ").Add(sc.Alarm, " "+words.NoNewLocksWord(&a.shown)+" ")
 		} else if a.counts.Trouble > 0 {
@@ -123,7 +123,7 @@ func (f *fleet) line(sc *screen.Context, a *App) string {
 			st = sc.Dim
 		}
 		l.Add(sc.Plain, " ").Add(st, " "+words.NoAnswer(t)+" ")
-	case words.QuorumLost(t):
+	case sc.Quorum().HidesAllLocks():
 	case sc.StreamError != "" || sc.Stale() || sc.Replay != nil && sc.ReplayLags():
 		l.Add(sc.Plain, " ").Add(sc.Warn, " STALE ").Add(sc.Plain, " "+words.Coarse(sc.Now, screen.DataAt(sc.Snap)))
 	case sc.Snap.Blind():

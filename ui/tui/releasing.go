@@ -52,7 +52,7 @@ func (a *App) releaseIdle() bool {
 	hasMarks := a.view == viewLocks && a.marks.Len() > 0
 	// A healthy lock is free only between two holds, and the dialog reads it again.
 	isLost := l != nil && l.State == inspect.Expired && l.Status().Problem()
-	return isLost && !hasMarks || a.storeRefuses() || words.QuorumLost(a.shown.Target)
+	return isLost && !hasMarks || a.storeRefuses() || a.shown.Quorum().HidesAllLocks()
 }
 
 // askRelease opens the dialog for the marked locks, or for the selected lock or leak.
@@ -305,7 +305,7 @@ func (a *App) dialogKey(k draw.Key) releasedialog.Effect {
 
 // undoOffer is the line above the keys after a release, "" when there is nothing to undo.
 func (a *App) undoOffer(sc *screen.Context) text.Safe {
-	return a.dialog.UndoOffer(sc, a.live.Target, a.in(), a.now)
+	return a.dialog.UndoOffer(sc, &a.live, a.in(), a.now)
 }
 
 // noUndo is why there is no release to undo.

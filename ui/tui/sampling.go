@@ -38,7 +38,7 @@ func (a *App) canSample() bool { return a.conf.Sample != nil && a.conf.NoSample 
 func (a *App) needsTrace() bool {
 	t := a.shown.Target
 	_, began := a.traced[t.DB]
-	canTrace := a.canSample() && t.Samples() && !words.QuorumLost(t)
+	canTrace := a.canSample() && t.Samples() && !a.shown.Quorum().HidesAllLocks()
 	return a.loaded && !began && canTrace
 }
 

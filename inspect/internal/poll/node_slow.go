@@ -223,7 +223,7 @@ func stillLacksHold(old *judge.Ballot, ballots judge.Ballots, last *judge.Lock) 
 			votes++
 		}
 	}
-	return old.Sampled && !storesHold(old) && votes >= last.Votes.Need
+	return old.Sampled && !storesHold(old) && last.Votes.Suffice(votes)
 }
 
 func isConfirmed(old *judge.Ballot, voters []*member, ballots judge.Ballots) bool {

@@ -22,7 +22,7 @@ func TestACauseBelongsToTheStatus(t *testing.T) {
 		{inspect.StatusUnknown, evidence.FindingWrongType, evidence.FindingWrongType},
 	} {
 		l := &inspect.Lock{Findings: []inspect.Finding{{ID: evidence.FindingDegraded}, {ID: c.finding}}}
-		cause := Case{Lock: l, Assessment: assessment{Status: inspect.Status{Name: c.status}}}.Cause()
+		cause := Case{Lock: l, Assessment: assessment{Hold: inspect.Status{Name: c.status}}}.Cause()
 		if cmp.Or(cause, new(inspect.Finding)).ID != c.want {
 			t.Errorf("%+v: the cause is %+v", c, cause)
 		}

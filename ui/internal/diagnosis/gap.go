@@ -73,7 +73,7 @@ func (s *Survey) Gaps(w Writer) []Gap {
 // then stored on at least one readable node.
 func (s *Survey) canFindMoreLocks(w Writer) bool {
 	relevant := *s
-	readsQuorum := s.Target.Quorum > 1 && s.Target.Up() >= s.Target.Needed()
+	readsQuorum := s.Target.Quorum > 1 && s.Quorum().CanRead()
 	relevant.NodeTrouble = s.NodeTrouble && !readsQuorum
 	return slices.ContainsFunc(relevant.Gaps(w), func(g Gap) bool { return g.isDecisive() && g.hasCommand() })
 }

@@ -53,7 +53,7 @@ func (c explainedLock) quarantineNote() text.Safe {
 
 // isRedlockWithQuorum reports whether the survey is of a Redlock that still has a quorum.
 func (s *Survey) isRedlockWithQuorum() bool {
-	return s.Target.Quorum >= 2 && !s.Stalled && !words.QuorumLost(s.Target)
+	return s.Target.Quorum >= 2 && !s.Stalled && !s.Quorum().HidesAllLocks()
 }
 
 // ShardsHint suggests that the nodes are shards instead of a Redlock, or is "".
@@ -76,7 +76,7 @@ func (s *Survey) unreachableNodes() text.Safe {
 		return ""
 	}
 	var impact text.Safe
-	if s.Voting() >= s.Target.Quorum {
+	if s.Quorum().Confirmed() {
 		impact = "The other nodes are a quorum, but " + words.ClientsMayWaitForAll + "."
 	}
 	return words.Join(" ",

@@ -55,7 +55,7 @@ func (s *Survey) addSkipped() {
 		return
 	}
 	for _, l := range s.skippedLocks() {
-		k := &Skipped{Lock: l, spare: len(s.Target.Nodes) - s.Target.Quorum}
+		k := &Skipped{Lock: l, spare: s.Quorum().Tolerated()}
 		for _, skip := range s.Reach.Skips {
 			available := s.availableTo(skip)
 			skip.Missed = s.withoutRestarted(skip)
@@ -63,9 +63,9 @@ func (s *Survey) addSkipped() {
 				continue
 			}
 			k.Skips = append(k.Skips, skip)
-			isShort := len(skip.Reached) < s.Target.Quorum
+			isShort := !s.Quorum().Suffice(len(skip.Reached))
 			k.isShortOfQuorum = k.isShortOfQuorum || isShort
-			k.needsFailedNode = k.needsFailedNode || isShort && available < s.Target.Quorum
+			k.needsFailedNode = k.needsFailedNode || isShort && !s.Quorum().Suffice(available)
 		}
 		if len(k.Skips) > 0 && !l.Muted {
 			s.Skipped = append(s.Skipped, k)

@@ -27,7 +27,7 @@ func (s *Survey) evictingNodes() (names []string) {
 			names = append(names, n.Name)
 		}
 	}
-	if s.Target.Quorum > 1 && len(names) <= len(s.Target.Nodes)-s.Target.Quorum {
+	if s.Target.Quorum > 1 && len(names) <= s.Quorum().Tolerated() {
 		return nil
 	}
 	return names

@@ -21,8 +21,8 @@ func (c *Chart) addOutages(s *inspect.Snapshot, l *inspect.Lock) (blind []Period
 		}
 	}
 
-	spare := max(0, voters-cmp.Or(l.Votes.Need, s.Target.Quorum))
-	blind = whileMoreThan(spare, c.Outages, c.Now)
+	votes := inspect.Votes{Need: cmp.Or(l.Votes.Need, s.Target.Quorum), Of: voters}
+	blind = whileMoreThan(max(0, votes.Tolerated()), c.Outages, c.Now)
 	if voters > 1 {
 		c.NoQuorum = blind
 	}

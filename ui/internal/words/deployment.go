@@ -142,7 +142,9 @@ func (b Briefing) adviceWhenClear() text.Safe {
 
 func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 	t := b.Snapshot.Target
-	if down := Failed(t); QuorumLost(t) {
+	q := b.Snapshot.Quorum()
+	down := Failed(t)
+	if q.HidesAllLocks() {
 		all = append(all, candidate{headline: headNoQuorum, Brief: b.withoutQuorum(c, down)})
 	} else if len(down) > 0 {
 		all = append(all, candidate{headline: headNodesDown, Brief: b.withoutNodes(c, down)})
@@ -159,8 +161,8 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 		all = append(all, advising(headLoss, Fact{Label: label, Text: lost.Text(b.Now)},
 			"Press 3 to list the lost locks. Check whether their holders are running.", Fact{}))
 	}
-	if t.Up()-len(Voiceless(t)) < t.Quorum && !Pending(t) {
-		all = append(all, advising(headNoVotes, Fact{Label: NoQuorum(t), Text: "replicas are up, but cannot vote"},
+	if q.Replicas > 0 && q.SpareReadable() < 0 && q.Pending == 0 {
+		all = append(all, advising(headNoVotes, Fact{Label: NoQuorum(q), Text: "replicas are up, but cannot vote"},
 			"Use independent primaries; press 2 to view nodes.", Fact{}))
 	}
 	if f := nodeFinding(b.Snapshot, evidence.FindingBareQuorum); f != nil {

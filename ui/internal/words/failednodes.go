@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"slices"
 
 	"dlock/inspect"
@@ -17,12 +18,19 @@ func Failed(t inspect.Target) []inspect.NodeStatus {
 }
 
 // LostQuorumWith is the node with which the quorum was lost.
-func LostQuorumWith(t inspect.Target) (n inspect.NodeStatus) {
-	nodes := Failed(t)
-	spare := len(t.Nodes) - t.Quorum
+func LostQuorumWith(s *inspect.Snapshot) (n inspect.NodeStatus) {
+	nodes := Failed(s.Target)
+	spare := s.Quorum().Tolerated()
 	if spare >= 0 && spare < len(nodes) {
 		return nodes[spare]
 	}
+	return n
+}
+
+// outageOf is [LostQuorumWith], dated by the loss of the quorum, which may have begun with other nodes.
+func outageOf(s *inspect.Snapshot) inspect.NodeStatus {
+	n := LostQuorumWith(s)
+	n.Since = cmp.Or(s.Quorum().LostSince, n.Since)
 	return n
 }
 

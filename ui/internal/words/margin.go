@@ -39,7 +39,8 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 
 	n := len(t.Nodes)
 	up := t.Up()
-	votes := s.Voting()
+	q := s.Quorum()
+	votes := q.Granting
 	state := text.Safe(" up")
 	if t.Unreadable() > 0 {
 		state = " readable"
@@ -54,14 +55,14 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 	}
 
 	message += onlyIf(votes < up, ", "+Number(votes)+" can vote") + ", quorum " + Number(t.Quorum)
-	spare := votes - t.Quorum
+	spare := q.Spare()
 	switch exception := c.exception(s); {
 	case Pending(t), NoNewLocks(s) != "": // the latter has its own banner
 		return message
 	case exception != "":
 		return message + ": " + exception
 	case spare < 0:
-		return message + ": " + Outage(t)
+		return message + ": " + Outage(s)
 	case spare == 0:
 		return message + ": no redundancy" + onlyIf(votes < n, " left") + forDlockClients(s)
 	default:
@@ -81,16 +82,17 @@ func forDlockClients(s *inspect.Snapshot) text.Safe {
 // contradicts that margin or does not support it; else "".
 func (c Census) exception(s *inspect.Snapshot) text.Safe {
 	t := s.Target
-	spare := s.Voting() - t.Quorum
+	q := s.Quorum()
+	spare := q.Spare()
 	hasWeakLocks := c.weakest != nil && c.weakest.Locks > 0
 	switch {
-	case spare <= 0 && t.Unreadable() > 0 && spare+t.Unreadable() >= 0:
+	case spare <= 0 && q.Unreadable > 0 && spare+q.Unreadable >= 0:
 		return cannotRead(t)
 	case spare < 0:
 		return ""
 	case nodeFinding(s, evidence.FindingSameServer) != nil:
 		return "some nodes are the same server"
-	case hasWeakLocks && c.weakest.Spare < t.Up()-len(Voiceless(t))-t.Quorum && c.weakest.Spare <= spare:
+	case hasWeakLocks && c.weakest.Spare < q.SpareReadable() && c.weakest.Spare <= spare:
 		worse := onlyIf(c.withoutQuorum > 0, Plural(c.withoutQuorum, "lock has", "locks have")+" no known quorum")
 		return Join("; ", worse, Prose(c.weakest.String()))
 	case spare > 0 && s.Blind():
@@ -104,6 +106,7 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	t := s.Target
 	n := len(t.Nodes)
 	up := t.Up()
+	q := s.Quorum()
 	replicas := Voiceless(t)
 	switch blocked := NoNewLocks(s); {
 	case n == 0:
@@ -120,13 +123,13 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 		return "single point of failure: one server, no replica"
 	case n == 1 && up == 1:
 		return "single primary: if it fails, locks not yet replicated are lost"
-	case unreadable(t):
+	case q.OnlyUnreadable():
 		return refusalText(t)
 	case n == 1:
 		return "UNREACHABLE: the server is not responding, so locks cannot be read"
-	case Pending(t) && up < t.Quorum:
+	case Pending(t) && !q.CanRead():
 		return Number(up) + " of " + Number(n) + " nodes have replied, quorum " + Number(t.Quorum)
-	case up < t.Quorum:
+	case !q.CanRead():
 		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, quorum " +
 			Number(t.Quorum) + "; no lock can be " + onlyIf(up > 0, "acquired or ") + "verified"
 	}
@@ -154,15 +157,16 @@ func NoNewLocksWord(s *inspect.Snapshot) text.Safe {
 	return NewLocksBlocked
 }
 
-// Outage says what follows from [QuorumLost], as far as dlock can tell. Where it reaches
+// Outage says what follows from too few nodes, as far as dlock can tell. Where it reaches
 // no node at all, the fault may be on its own side.
-func Outage(t inspect.Target) text.Safe {
+func Outage(s *inspect.Snapshot) text.Safe {
+	q := s.Quorum()
 	switch {
-	case unreadable(t):
-		return cannotRead(t)
-	case t.Up()+t.Unreadable() == 0 && len(t.Nodes) == 1:
+	case q.OnlyUnreadable():
+		return cannotRead(s.Target)
+	case q.Readable+q.Unreadable == 0 && q.Nodes == 1:
 		return "locks cannot be read"
-	case t.Up()+t.Unreadable() == 0:
+	case q.Readable+q.Unreadable == 0:
 		return "no node is reachable"
 	}
 	return "no lock can be acquired or renewed"

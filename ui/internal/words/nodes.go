@@ -24,20 +24,6 @@ func Voiceless(t inspect.Target) []string {
 	return out
 }
 
-// QuorumLost reports whether dlock can read too few nodes to prove any lock held; [Outage]
-// says what that means for clients.
-// Behind one URL of a cluster or of sentinels there is no vote to lose.
-func QuorumLost(t inspect.Target) bool {
-	if len(t.Nodes) == 0 || Pending(t) {
-		return false
-	}
-	switch t.Topology {
-	case inspect.Cluster, inspect.Sentinel:
-		return false
-	}
-	return t.Up() < t.Quorum
-}
-
 // Pending reports whether a node has not been asked yet.
 func Pending(t inspect.Target) bool {
 	return slices.ContainsFunc(t.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending })

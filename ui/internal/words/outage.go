@@ -13,19 +13,19 @@ import (
 // What the summary says of nodes that are down or reject dlock.
 
 // NoQuorum is the word for a deployment of which too few nodes can be read.
-func NoQuorum(t inspect.Target) text.Safe {
+func NoQuorum(q inspect.Quorum) text.Safe {
 	switch {
-	case unreadable(t):
+	case q.OnlyUnreadable():
 		return cannotReadWord
-	case len(t.Nodes) != 1:
+	case q.Nodes != 1:
 		return "NO QUORUM"
 	}
 	return "UNREACHABLE"
 }
 
 // NoQuorumFor says for how long the quorum has been lost.
-func NoQuorumFor(t inspect.Target, now time.Time) text.Safe {
-	return failedFor(LostQuorumWith(t), now)
+func NoQuorumFor(s *inspect.Snapshot, now time.Time) text.Safe {
+	return failedFor(outageOf(s), now)
 }
 
 // failedFor knows that a node which has never answered may have failed before we came.
@@ -74,7 +74,7 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 			Short: names + " " + b.failedSince(n),
 		}
 	}
-	if t.Up()-len(Voiceless(t)) < t.Needed() {
+	if b.Snapshot.Quorum().SpareReadable() < 0 {
 		r.Facts[0].Text = "locks that need " + names + " cannot be read" + onlyIf(!onlyUnread, " or acquired")
 		r.Facts[0].Short = ""
 	} else if onlyUnread { // clients may reach all nodes
@@ -117,9 +117,10 @@ func (b Briefing) memberCandidates() []candidate {
 
 func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	t := b.Snapshot.Target
-	if unreadable(t) {
+	q := b.Snapshot.Quorum()
+	if q.OnlyUnreadable() {
 		return Brief{
-			Head: Fact{Label: NoQuorum(t), Text: b.failedSince(LostQuorumWith(t)) + ": " + cannotRead(t)},
+			Head: Fact{Label: NoQuorum(q), Text: b.failedSince(outageOf(b.Snapshot)) + ": " + cannotRead(t)},
 			Facts: []Fact{{
 				Label: "impact",
 				Text:  "dlock cannot see lock holders, or whether locking works",
@@ -130,13 +131,13 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	}
 
 	names := namesOf(slices.DeleteFunc(down, func(n inspect.NodeStatus) bool { return n.State == inspect.NodeDenied }))
-	reachable := t.Up() + t.Unreadable()
 	means := text.Safe("no lock can be acquired or renewed")
-	if reachable == 0 { // only dlock may be cut off
+	if q.Readable+q.Unreadable == 0 { // only dlock may be cut off
 		means = "clients may be unable to acquire or renew locks"
 	}
 	back := Listed(names)
-	if missing := t.Quorum - reachable; missing == 1 {
+	missing := -q.SpareReachable()
+	if missing == 1 {
 		back = Either(names)
 	} else if missing < len(names) {
 		back = Number(missing) + " of " + back
@@ -148,7 +149,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	quorum := onlyIf(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes")
 
 	r := Brief{
-		Head:  Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(LostQuorumWith(t)), cause)},
+		Head:  Fact{Label: NoQuorum(q), Text: Join(": ", b.failedSince(outageOf(b.Snapshot)), cause)},
 		Facts: []Fact{{Label: "impact", Text: means + quorum, Short: means}},
 		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + onlyIf(b.Releases, " Release needs a quorum.")},
 	}

@@ -241,7 +241,7 @@ func (r *Release) keptRestOfKey() bool {
 // nodes that did not reply.
 func mayHold(l *inspect.Lock, token string) bool {
 	return slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool {
-		return o.Token == token && (o.Holds || len(o.Votes)+l.Votes.Unreachable >= l.Votes.Need)
+		return o.Token == token && (o.Holds || l.Votes.Suffice(len(o.Votes)+l.Votes.Unreachable))
 	})
 }
 

@@ -20,7 +20,7 @@ func QuarantineEnd(s *inspect.Snapshot) time.Time {
 			ends = append(ends, n.QuarantineEnds)
 		}
 	}
-	missing := s.Target.Quorum - s.Voting()
+	missing := -s.Quorum().Spare()
 	if missing < 1 || missing > len(ends) {
 		return time.Time{}
 	}

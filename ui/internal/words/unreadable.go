@@ -12,11 +12,6 @@ import (
 // cannotReadWord is the word for a deployment that may be working while dlock cannot read it.
 const cannotReadWord text.Safe = "CANNOT READ"
 
-// unreadable reports whether too few nodes can be read, although enough are reachable.
-func unreadable(t inspect.Target) bool {
-	return t.Up() < t.Needed() && t.Up()+t.Unreadable() >= t.Needed()
-}
-
 // NoAnswer is the word for a deployment of which no node has been read yet.
 func NoAnswer(t inspect.Target) text.Safe {
 	if t.Unreadable() > 0 {

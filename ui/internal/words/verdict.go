@@ -16,7 +16,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	switch status := l.Status(); {
 	case !l.OnRedis():
 		return whyInStore(l)
-	case l.Companion != nil && (len(l.Findings) == 0 || l.Votes.Unreachable >= max(1, l.Votes.Need)):
+	case l.Companion != nil && (len(l.Findings) == 0 || l.Votes.Unreachable > 0 && l.Votes.Suffice(l.Votes.Unreachable)):
 		// Asked for by its key, a companion may stand beside a lock that is there. So may
 		// one whose lock a silent quorum has.
 		return "not a lock: " + v.format().Companion(l.Companion)
@@ -138,7 +138,7 @@ func whyHeld(l *inspect.Lock) text.Safe {
 func butReplicas(t inspect.Target, l *inspect.Lock) text.Safe {
 	holder, _ := l.Holder()
 	echoes := slices.DeleteFunc(Voiceless(t), func(name string) bool { return !slices.Contains(holder.Votes, name) })
-	if len(echoes) == 0 || len(holder.Votes)-len(echoes) >= l.Votes.Need {
+	if len(echoes) == 0 || l.Votes.Suffice(len(holder.Votes)-len(echoes)) {
 		return ""
 	}
 	return "; but " + Listed(echoes) + Verb(len(echoes), " is a replica", " are replicas") +

@@ -69,9 +69,6 @@ func CompletenessOf(s inspect.Snapshot) Completeness {
 // NodeIncomplete reports whether locks of a node may be missing from a snapshot.
 func NodeIncomplete(n inspect.NodeStatus) bool { return !n.Up() || n.Partial != "" }
 
-// QuorumHasReplied reports whether a command can begin without the nodes that are pending. One shard is enough.
-func QuorumHasReplied(t inspect.Target) bool { return t.Up() >= max(1, t.Quorum) }
-
 func nodeProblem(n inspect.NodeStatus) string {
 	reason := n.Error
 	if n.Up() {

@@ -80,7 +80,7 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 			if !pending {
 				endConnecting()
 			}
-			if !isSent && (!pending || QuorumHasReplied(s.Target)) {
+			if !isSent && (!pending || s.Quorum().CanReadSome()) {
 				first <- s
 				isSent = true
 			}

@@ -86,7 +86,7 @@ func (v *View) Keys() (keys []string) {
 // and the waiters of a lock without a queue show only in a trace.
 func (v *View) ListsWaiters(sc *screen.Context) bool {
 	m := &v.shown
-	lacksQuorum := m.noQuorum() || words.QuorumLost(sc.Target())
+	lacksQuorum := m.noQuorum() || sc.Quorum().HidesAllLocks()
 	lacksQueues := !m.queues() && !sc.Tracing
 	return m.modeInfo.Locks() && (lacksQuorum || lacksQueues)
 }

@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/internal/words"
 )
 
 // What the list of findings has a row for. The header counts those rows that need attention now.
@@ -70,7 +69,7 @@ func NodeFindings(s *inspect.Snapshot) []inspect.SharedFinding {
 // failedNodes has a finding for each node that cannot be read, unless a finding says so. These
 // have no ID: they are states of nodes, without which the list would suggest that all is well.
 func failedNodes(s *inspect.Snapshot) (rows []inspect.SharedFinding) {
-	if words.QuorumLost(s.Target) {
+	if s.Quorum().HidesAllLocks() {
 		return nil // the screen raises an alarm, and an empty list says that findings are unknown
 	}
 	for _, n := range s.Target.Nodes {

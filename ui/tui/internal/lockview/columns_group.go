@@ -40,7 +40,7 @@ func groupSize(sc *screen.Context, g *GroupRow, w int) (draw.Style, text.Safe) {
 	}
 	size := words.Plural(g.held, "lock", "locks")
 	switch {
-	case words.QuorumLost(sc.Target()) && !g.problem.Known:
+	case sc.Quorum().HidesAllLocks() && !g.problem.Known:
 		return sc.Dim, "?"
 	case g.hasOnlyPossibleLocks():
 		return sc.Dim, screen.FirstWithin(w, words.PossibleLocks(g.possible), text.Count(g.possible)+" possible")

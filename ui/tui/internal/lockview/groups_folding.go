@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/internal/words"
 )
 
 // Folding says which locks share the row of their group.
@@ -54,7 +53,7 @@ func (g *group) hasShortHolds(hasQuorum bool) bool {
 // chooseFolded decides for each foldable group whether its healthy locks share a row, whether its problems do, and
 // whether it is a quiet group. It returns the rows of the folded and the quiet groups, sorted by pattern.
 func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupRow) {
-	hasQuorum := !words.QuorumLost(o.Snap.Target)
+	hasQuorum := !o.Snap.Quorum().HidesAllLocks()
 	needed := 0
 	for _, g := range f.groups {
 		needed += g.live

@@ -90,7 +90,7 @@ func activityFact(sc *screen.Context, a *activity) words.Fact {
 // head returns the first line of the panel for a group without a problem, which counts its keys.
 func (g *GroupRow) head(sc *screen.Context) words.Fact {
 	mayBeUnseen := g.held+g.possible == 0 && sc.MayMissLocks()
-	if mayBeUnseen || words.QuorumLost(sc.Target()) {
+	if mayBeUnseen || sc.Quorum().HidesAllLocks() {
 		return words.Fact{Label: "GROUP", Text: "dlock cannot tell how many of its locks are held"}
 	}
 	locks := fn.OnlyIf(!g.hasOnlyPossibleLocks(), words.Plural(g.held, "lock", "locks")+" without a problem")

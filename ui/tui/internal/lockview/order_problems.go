@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/internal/words"
 )
 
 // mostAssessed limits how many locks of a snapshot are checked for being a problem or a suspect. The limit applies
@@ -130,7 +129,7 @@ func surveyOf(s inspect.Snapshot, indexes []int, omitted []*inspect.Lock) cases 
 	for _, c := range slices.Concat(survey.Problems, survey.Suspects) {
 		// Without a quorum, a lock of unknown status is left out. The survey lists it only at moments when two clients
 		// try to acquire it, so its row would keep jumping to the top and back.
-		isInOutage := c.Status.Name == inspect.StatusUnknown && words.QuorumLost(s.Target)
+		isInOutage := c.Status.Name == inspect.StatusUnknown && s.Quorum().HidesAllLocks()
 		if c.Suspicion == diagnosis.Young || isInOutage {
 			continue
 		}

@@ -8,7 +8,6 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 )
 
@@ -22,7 +21,7 @@ const mostFreeRows = 24
 // list them.
 func (v *View) WithFreeLocks(s inspect.Snapshot) inspect.Snapshot {
 	passed := s.At.Sub(v.at)
-	mayHaveMissedHolds := passed < 0 || passed > max(betweenHolds, 2*s.Interval) || words.QuorumLost(s.Target)
+	mayHaveMissedHolds := passed < 0 || passed > max(betweenHolds, 2*s.Interval) || s.Quorum().HidesAllLocks()
 	if mayHaveMissedHolds || !v.folds() {
 		return s
 	}

@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
 )
@@ -52,13 +51,12 @@ func hasLapsed(l *inspect.Lock, now time.Time) bool {
 // withoutUnverifiedFree returns a snapshot's locks, except the free ones for which too few nodes are readable. A client
 // that reaches the other nodes may have acquired such a lock, so no row may call it free.
 func withoutUnverifiedFree(s *inspect.Snapshot) []*inspect.Lock {
-	failed := words.Failed(s.Target)
-	if len(s.Target.Nodes)-len(failed) >= s.Target.Needed() || len(failed) == 0 {
+	if s.Quorum().MayRead() {
 		return s.Locks
 	}
 	return slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool {
 		isFree := l.State == inspect.Expired && (ended(l) || lockinfo.IsFree(l))
-		return isFree && lockinfo.HasTooFewNodes(s.Target, l)
+		return isFree && lockinfo.HasTooFewNodes(s, l)
 	})
 }
 

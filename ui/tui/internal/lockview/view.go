@@ -122,7 +122,7 @@ func (v *View) Overview(s *inspect.Snapshot, all *lockinfo.Counts) bool {
 // restarted nodes may not vote yet, or a leader has been missing for too long.
 func (v *View) summaryComesFirst(s *inspect.Snapshot) bool {
 	isQuarantined := !words.QuarantineEnd(s).IsZero() || words.IsQuarantinedInOutage(s)
-	return words.QuorumLost(s.Target) || isQuarantined || v.leaders.hasProblem
+	return s.Quorum().HidesAllLocks() || isQuarantined || v.leaders.hasProblem
 }
 
 // beginsWithCase reports whether the first row is a problem or a suspect that the panel should explain. A warning in

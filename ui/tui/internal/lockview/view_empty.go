@@ -208,14 +208,14 @@ func (v *View) tips(sc *screen.Context) []text.Safe {
 func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 	t := sc.Target()
 	st := sc.Strong
-	if words.QuorumLost(t) {
+	if sc.Quorum().HidesAllLocks() {
 		st = sc.Alarm
 	}
 	switch {
 	case words.Pending(t):
 		p.Text(sc.Strong, "Connecting to "+words.Plural(len(t.Nodes), "node", "nodes")+".")
-	case t.Up()+t.Unreadable() >= t.Needed() && t.Up() < t.Needed():
-		p.Text(st, words.Outage(t)+", so the state of all locks is unknown.")
+	case sc.Quorum().OnlyUnreadable():
+		p.Text(st, words.Outage(sc.Snap)+", so the state of all locks is unknown.")
 	case t.Up() == 0 && len(t.Nodes) == 1:
 		p.Text(st, "Cannot read from the server. The state of all locks is unknown.")
 	case t.Up() == 0:

@@ -58,7 +58,7 @@ func (v *View) narratedKeys() []string {
 // They are shown as free, or as unknown without a quorum.
 func (v *View) WithNarratedLocks(s inspect.Snapshot) inspect.Snapshot {
 	keys := v.narratedKeys()
-	lacksQuorum := words.QuorumLost(s.Target)
+	lacksQuorum := s.Quorum().HidesAllLocks()
 	isScanned := s.Scan.Passes > 0 && !words.Pending(s.Target)
 	if len(keys) == 0 || !s.Target.OnRedis() || !isScanned && !lacksQuorum {
 		return s
@@ -71,7 +71,7 @@ func (v *View) WithNarratedLocks(s inspect.Snapshot) inspect.Snapshot {
 		if slices.ContainsFunc(s.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }) {
 			continue
 		}
-		l := unstoredLock(key, s.Target)
+		l := unstoredLock(key, &s)
 		at, _ := slices.BinarySearchFunc(s.Locks, l, inspect.CompareLocks)
 		s.Locks = slices.Insert(s.Locks, at, l)
 	}
@@ -79,13 +79,14 @@ func (v *View) WithNarratedLocks(s inspect.Snapshot) inspect.Snapshot {
 }
 
 // unstoredLock makes up the lock for a key that no reachable node stores.
-func unstoredLock(key string, t inspect.Target) *inspect.Lock {
+func unstoredLock(key string, s *inspect.Snapshot) *inspect.Lock {
+	t := s.Target
 	l := &inspect.Lock{
 		ID:    inspect.ID{DB: t.DB, Key: key},
 		State: inspect.Expired,
 		Votes: inspect.Votes{Need: t.Quorum, Of: len(t.Nodes)},
 	}
-	if words.QuorumLost(t) {
+	if s.Quorum().HidesAllLocks() {
 		l.State = inspect.Unknown
 	}
 	for _, n := range t.Nodes {

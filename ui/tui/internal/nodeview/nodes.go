@@ -107,7 +107,7 @@ func (v *View) title(sc *screen.Context) text.Safe {
 	headerHasNodes := sc.Layout.Header == 3 && !sc.Several
 	switch {
 	case !hasVotes(t), members != "":
-	case words.QuorumLost(t): // the header has the alarm, but not how many nodes must return
+	case sc.Quorum().HidesAllLocks(): // the header has the alarm, but not how many nodes must return
 		count += ", quorum " + words.Number(t.Quorum)
 	case !headerHasNodes:
 		room := sc.Layout.Width - frameWidth - text.Width(v.Filter.Title()+v.Position(""))
@@ -127,7 +127,7 @@ func (v *View) remark(sc *screen.Context, w int) (draw.Style, text.Safe) {
 	failure := v.failure(sc, selected)
 	missing := fn.OnlyIf(selected.State != inspect.NodeDenied, missingCommands(&selected)) // its failure has the cause
 	switch {
-	case sc.NoNewLocks() != "", failure == "" && words.QuorumLost(sc.Target()):
+	case sc.NoNewLocks() != "", failure == "" && sc.Quorum().HidesAllLocks():
 		return sc.Alarm, words.Join("; ", sc.Counts.Quorum(sc.Snap), failure)
 	case failure != "":
 		return sc.Plain, words.Join("; ", failure, missing)
@@ -276,7 +276,7 @@ func (v *View) table(sc *screen.Context, w int) []string {
 	})
 	for i := range min(len(rows), len(v.agree)) {
 		rows[i].agreement = v.agree[i]
-		rows[i].isCounted = rows[i].Up() && !words.QuorumLost(sc.Target()) // without one, no lock is known to be held
+		rows[i].isCounted = rows[i].Up() && !sc.Quorum().HidesAllLocks() // without one, no lock is known to be held
 	}
 	rows = filter.Keep(v.Filter, rows, func(t *filter.Term, n *nodeRow) bool { return matchNode(t, n.NodeStatus) })
 	t := screen.NewTable(sc, nodeColumns(sc, w))

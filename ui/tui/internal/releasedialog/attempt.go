@@ -177,11 +177,12 @@ func (t *attempt) stop(s stage, why text.Safe) {
 }
 
 // whyUnreliable is why a read is not good enough to act on, "" if the read is.
-func whyUnreliable(t inspect.Target, err error) text.Safe {
+func whyUnreliable(s inspect.Snapshot, err error) text.Safe {
+	t := s.Target
 	switch {
-	case len(t.Nodes) == 1 && t.Up() < t.Quorum:
+	case len(t.Nodes) == 1 && !s.Quorum().CanReadSome():
 		return "cannot read from the server to verify the holder"
-	case len(t.Nodes) > 0 && t.Up() < t.Quorum:
+	case len(t.Nodes) > 0 && !s.Quorum().CanReadSome():
 		replied := words.Number(t.Up()) + " of " + words.Number(len(t.Nodes))
 		return "no quorum (" + replied + " nodes replied, " + words.Number(t.Quorum) + " required)"
 	case errors.Is(err, context.DeadlineExceeded):

@@ -49,7 +49,7 @@ func (d *undoDialog) count(s stage) (n int) {
 
 // offer says for how long u is of use, "" if it is not. During an outage it says what
 // the undo needs; u still tries, because the nodes may be back before the snapshot shows it.
-func (r *lastRelease) offer(t inspect.Target, now time.Time) text.Safe {
+func (r *lastRelease) offer(s *inspect.Snapshot, now time.Time) text.Safe {
 	var left time.Duration
 	for i := 0; i < len(r.results) && left < r.until.Sub(now); i++ {
 		p, err := inspect.PlanUndo(r.results[i], now)
@@ -66,7 +66,8 @@ func (r *lastRelease) offer(t inspect.Target, now time.Time) text.Safe {
 	}
 
 	seconds := words.Number(int64((left+time.Second-1)/time.Second)) + "s"
-	if words.QuorumLost(t) {
+	t := s.Target
+	if s.Quorum().HidesAllLocks() {
 		needs := text.Safe("a quorum")
 		if len(t.Nodes) == 1 {
 			needs = "access to " + text.CleanMax(t.Nodes[0].Name, 24)
@@ -94,10 +95,10 @@ func (d *Dialog) keepForUndo(now time.Time) {
 // UndoUntil is when the last release can no longer be undone, zero if there was none.
 func (d *Dialog) UndoUntil() time.Time { return d.last.until }
 
-// UndoOffer is the message line after a release, "" when there is nothing to undo. t is the
+// UndoOffer is the message line after a release, "" when there is nothing to undo. s is the
 // deployment of the release, and in names it if there are several.
-func (d *Dialog) UndoOffer(sc *screen.Context, t inspect.Target, in text.Safe, now time.Time) text.Safe {
-	offer := d.last.offer(t, now)
+func (d *Dialog) UndoOffer(sc *screen.Context, s *inspect.Snapshot, in text.Safe, now time.Time) text.Safe {
+	offer := d.last.offer(s, now)
 	if offer == "" || d.undo != nil {
 		return ""
 	}

@@ -30,7 +30,7 @@ func (sc *Context) addAlarms(l *draw.Line) (shown int) {
 	}
 	t := sc.Target()
 	short := fn.OnlyIf(t.Up() > 0 && t.Unreadable() == 0, ": no lock can be acquired")
-	effect := Fitting(l.Room(), ": "+words.Outage(t), short)
+	effect := Fitting(l.Room(), ": "+words.Outage(sc.Snap), short)
 	if effect == "" {
 		return 0
 	}
