@@ -103,6 +103,22 @@ func TestAllCommandsAgree(t *testing.T) {
 	}
 }
 
+func TestEachStatusOfATableSelectsItsRow(t *testing.T) {
+	t.Parallel()
+	scene := agreetest.New(0, fixedNow)
+	file := recordScene(t, scene)
+	for _, want := range scene.Wants {
+		word := strings.ToLower(want.Status)
+		if word == "expired" || word == "released" { // a recording's list omits them
+			continue
+		}
+		got := harness.Invocation{Args: []string{"ls", "--from", file, "--only", word, "--fail-on", word}}.Run(t)
+		if got.Code != exit.Trouble || !strings.Contains(got.Out, want.Key) {
+			t.Errorf("%s does not select %s: exit code %d\n%s%s", word, want.Key, got.Code, got.Out, got.Err)
+		}
+	}
+}
+
 // countedLocks is the pattern of a scene's counts in a sentence.
 func countedLocks(scene agreetest.Scene) string {
 	if scene.Possible > 0 {
@@ -164,7 +180,9 @@ func checkDoctor(t *testing.T, scene agreetest.Scene, match func(where, got, pat
 		match("doctor", got, fmt.Sprintf(`(?m)^n%d .* %d  -$`, i+1, n.Agree+n.Differ))
 	}
 	// These statuses rest on a finding with another ID, which is released.
-	titles := map[string]string{"BLOCKING?": "likely-waiters", "LONG-HELD": "stuck", "DEADLOCK?": "deadlock", "OVERDUE?": "renewal-stopped"}
+	titles := map[string]string{
+		"BLOCKING?": "likely-waiters", "LONG-HELD": "stuck", "DEADLOCK?": "deadlock", "OVERDUE?": "renewal-stopped", "LOST?": "lost",
+	}
 	found := make(map[inspect.Severity]int)
 	for _, want := range scene.Wants {
 		for i, f := range lockOfScene(scene, want.Key).Findings {

@@ -75,7 +75,7 @@ func TestAVoteLostInAnOutageMakesNoPartOfTheScreenSayDegraded(t *testing.T) {
 	for _, flags := range [][]inspect.Flag{{inspect.Degraded}, {inspect.Degraded, inspect.NoExpiry}} {
 		l := lockOf("lock:report", "hhhff", inspect.Held, time.Minute, flags...)
 		l.Findings = []inspect.Finding{{
-			ID: evidence.FindingDegraded, Severity: inspect.Medium, At: evidence.MomentOf(ago(15 * time.Second)),
+			ID: evidence.FindingDegraded, Severity: inspect.Medium, Excused: true,
 		}}
 		snap := onNodes(5, &l)
 		snap.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: evidence.FindingBareQuorum, Severity: inspect.Medium}}}

@@ -192,8 +192,8 @@ func TestAPossibleLossComesBeforeItsSymptomsOnScreen(t *testing.T) {
 			l.Flags = []inspect.Flag{inspect.NoExpiry}
 			l.Expiry = inspect.Expiry{Never: true}
 		}
-		if l.Status().Name != symptom {
-			t.Errorf("the status for JSON and metrics is %s, want %s", l.Status(), symptom)
+		if l.Status().String() != "lost?" {
+			t.Errorf("with the symptom %s, the status is %s", symptom, l.Status())
 		}
 
 		s := newScreen(t, 160, 40, plain, Config{})

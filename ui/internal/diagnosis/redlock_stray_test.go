@@ -24,7 +24,7 @@ func addMinority(s *scene, key string, node int, copies inspect.CopyVerdict) *in
 	l.Copies = voted.Copies
 	l.Findings = []inspect.Finding{{ID: evidence.FindingPartial, Text: "One node has it.", Advice: "Let it expire."}}
 	if copies == inspect.CopiesStray {
-		l.Findings[0].At = evidence.MomentOf(s.At)
+		l.Findings[0].Stray = true
 	}
 	return l
 }

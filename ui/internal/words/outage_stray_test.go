@@ -8,7 +8,7 @@ import (
 )
 
 func TestAStrayCopyIsNotSaidToHaveAQuorum(t *testing.T) {
-	stray := &inspect.Lock{State: inspect.Partial, Findings: []inspect.Finding{{ID: evidence.FindingPartial, At: 1}}}
+	stray := &inspect.Lock{State: inspect.Partial, Findings: []inspect.Finding{{ID: evidence.FindingPartial, Stray: true}}}
 	c := Census{Locks: 2}
 	c.AddHints(&inspect.Lock{State: inspect.Held}, 1)
 	before := impactOfMinority(c).Short
