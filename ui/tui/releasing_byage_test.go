@@ -109,10 +109,11 @@ func TestXOnTheRowOfALeakLeavesOutALockWhoseStatedLimitMayBeLonger(t *testing.T)
 		l.Findings = []inspect.Finding{{ID: "leaked", Severity: inspect.Low}}
 	}
 	snap.Locks[1].Findings = []inspect.Finding{{ID: "leak", Severity: inspect.Medium}}
+	advice := "then press X to watch"
 	opened := func(stated *inspect.Statement) *testScreen {
 		snap.Locks[21].Stated = stated
 		s := foldedScreen(t, 120, 36, Config{}, snap)
-		s.mustShow("then press X to watch")
+		s.mustShow(advice)
 		s.app.onKey(draw.Key{Name: "X", Typed: "X", At: s.now})
 		return s
 	}
@@ -124,6 +125,7 @@ func TestXOnTheRowOfALeakLeavesOutALockWhoseStatedLimitMayBeLonger(t *testing.T)
 	for _, l := range snap.Locks[1:22] {
 		l.MayBeStated = true
 	}
+	advice = "State the real glob, check their holders, then press X"
 	opened(nil).mustShow("left out 21 locks, each for this reason: a masked statement")
 }
 

@@ -120,7 +120,7 @@ func (c explainedLock) endLeak() []Step {
 	lead := "This watches them for " + text.Clean(c.OverdueAge()) + ", lists those that stay, and asks:"
 	short := text.Safe("Check that their holders are gone")
 	if c.Lock.MayBeStated { // the release leaves such locks out
-		short = "State the masked statement's real glob, check that their holders are gone"
+		short = "State the real glob, check their holders"
 	}
 	return []Step{{
 		Kind:       StepReleaseLeak,
