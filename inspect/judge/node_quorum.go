@@ -67,7 +67,8 @@ func (s *Snapshot) lostSince(q Quorum) time.Time {
 	}
 	var failures []time.Time
 	for i := range s.Target.Nodes {
-		if n := &s.Target.Nodes[i]; n.State == NodeDown && !n.Since.IsZero() {
+		n := &s.Target.Nodes[i]
+		if n.State == NodeDown && !n.Since.IsZero() {
 			failures = append(failures, n.Since)
 		}
 	}

@@ -72,7 +72,8 @@ func TestALostQuorumKeepsItsStartWhileItsCauseChanges(t *testing.T) {
 	}{{"uuu", 0}, {"fuu", 0}, {"fdu", 2}, {"fdd", 2}, {"udd", 2}, {"uqq", 2}, {"uuq", 0}, {"udd", 7}} {
 		s := snapshotOfNodes(evidence.Redlock, poll.nodes, time.Unix(int64(second), 0))
 		history.FollowQuorum(s)
-		if got := s.Quorum().LostSince; max(0, got.Unix()) != poll.since {
+		got := s.Quorum().LostSince
+		if max(0, got.Unix()) != poll.since {
 			t.Errorf("%s at %d: lost since %v, want %d", poll.nodes, second, got, poll.since)
 		}
 	}

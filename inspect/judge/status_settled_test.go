@@ -3,6 +3,7 @@ package judge
 import (
 	"testing"
 	"time"
+	"unsafe"
 
 	"dlock/inspect/evidence"
 )
@@ -39,8 +40,17 @@ func TestStoredFindingsKeepTheVerdictThatTheirTimeStoodFor(t *testing.T) {
 
 func TestEachStatusIsFoundByItsName(t *testing.T) {
 	for _, s := range Statuses() {
-		if got := StatusNamed(s.String()); got != s {
+		got := StatusNamed(s.String())
+		if got != s {
 			t.Errorf("%s is read as %+v", s, got)
 		}
+	}
+}
+
+// Go adds a header of 8 bytes, and its next size class after 768 bytes is 896.
+func TestALockStaysInItsSizeClass(t *testing.T) {
+	size := unsafe.Sizeof(Lock{})
+	if size > 760 {
+		t.Errorf("a lock has %d bytes, which costs 13 MB more for 100,000 locks", size)
 	}
 }
