@@ -28,6 +28,6 @@ compare_lock_packages() {
 compile_inspect_example() {
   local example=inspect/example_test.go
   printf '{"Replace": {"%s": "%s"}}\n' "$PWD/$example" "$1/$example" >"$work/overlay.json"
-  compile go vet -overlay "$work/overlay.json" "./$example"
+  go vet -overlay "$work/overlay.json" "./$example"
   echo "the released $example compiles"
 }

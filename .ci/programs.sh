@@ -202,11 +202,11 @@ compile_etcd() { go -C .ci/etcd build -buildvcs=false -ldflags='-s -w' -o "$1/et
 linter=github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 linter_folder() { echo "$cache/golangci-lint-${linter#*@}-$(go env GOVERSION)"; }
 build_linter() { cached "$(linter_folder)" compile_linter; }
-compile_linter() { GOBIN=$1 compile go install -ldflags='-s -w' "$linter"; }
+compile_linter() { GOBIN=$1 go install -ldflags='-s -w' "$linter"; }
 
 release_folder() { echo "$cache/dlock-$1"; }
 
 # build_release COMMIT FOLDER
 build_release() {
-  mkdir "$work/$1" && git archive "$1" | tar -x -C "$work/$1" && compile go -C "$work/$1" build -o "$2/dlock" .
+  mkdir "$work/$1" && git archive "$1" | tar -x -C "$work/$1" && go -C "$work/$1" build -o "$2/dlock" .
 }

@@ -22,7 +22,7 @@ random_tests() {
 search() {
   local folder=$1 name=$2 limit=$3 start seed runs=0
   local binary=$work/search/$folder/tests output=$work/search/output
-  [ -e "$binary" ] || compile go test -vet=off -c -o "$binary" "$folder"
+  [ -e "$binary" ] || go test -vet=off -c -o "$binary" "$folder"
   start=$SECONDS
   while ((runs < limit && SECONDS - start < limit)); do
     seed=$(od -An -N8 -tu8 /dev/urandom | tr -d ' ')
