@@ -30,8 +30,8 @@ type shownRow struct {
 	group string
 }
 
-// maxAdvised is enough for a notice that names three earlier rows.
-const maxAdvised = 4
+// maxAdvised bounds the log of a view that is left alone for days.
+const maxAdvised = 100
 
 // adviceLog has the rows on which the panel has advised since the user last chose one. All deployments share it.
 type adviceLog struct {
@@ -53,7 +53,7 @@ func (log *adviceLog) recordRelease(at time.Time) {
 func (log *adviceLog) add(row shownRow) {
 	log.advised = slices.DeleteFunc(log.advised, func(r shownRow) bool { return r.rowID == row.rowID })
 	if len(log.advised) == maxAdvised {
-		log.advised = slices.Delete(log.advised, 0, 1)
+		log.advised = slices.Delete(log.advised, 1, 2) // the first is the likeliest to be under a check
 	}
 	log.advised = append(log.advised, row)
 }
@@ -62,6 +62,21 @@ func (log *adviceLog) add(row shownRow) {
 func (a *App) chooseRow() {
 	a.locks.MovedAt = a.now
 	a.advice.recordChoice()
+}
+
+// chooseNextRow makes the row that a new filter is about to select the user's choice.
+func (a *App) chooseNextRow() {
+	a.advice.recordChoice()
+	a.advice.awaitsRows = a.loaded
+}
+
+// chooseByFilter sets a filter by which the user asks for certain locks. A preset does not do that, and neither does
+// text that is still being typed.
+func (a *App) chooseByFilter(s string) cmd {
+	if s != "" && a.activeFilter() == &a.locks.Filter {
+		a.chooseNextRow()
+	}
+	return a.setFilter(s)
 }
 
 // selectedRow is the row that X would act on.

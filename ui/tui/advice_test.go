@@ -79,7 +79,7 @@ func TestTheCursorNoticeFitsWithAnyNames(t *testing.T) {
 	t.Parallel()
 	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}, {60, 10}} {
 		s := newScreen(t, size[0], size[1], plain, Config{})
-		for n := range 2 * maxAdvised {
+		for n := range 8 {
 			long := strings.Repeat("注文\x1b[2J", 60)
 			s.laterShows(withoutTTL(fmt.Sprint("lock:", long, n), long))
 		}
@@ -135,6 +135,17 @@ func TestACursorThatMovesBehindTheNoticeNeedsAnother(t *testing.T) {
 	s.mustShow(asksForAWord, "lock:audit")
 }
 
+func TestTheCursorNoticeNamesTheFirstOfManyLocks(t *testing.T) {
+	t.Parallel()
+	s := newScreen(t, 80, 24, plain, Config{})
+	s.laterShows(deadReport())
+	for n := range maxAdvised + 1 {
+		s.laterShows(withoutTTL(fmt.Sprint("lock:job-", n), "web-2:72"))
+	}
+	s.press("X")
+	s.mustShow("earlier   "+checkedLock, "and 96 more")
+}
+
 func TestWhenXNeedsTheCursorNotice(t *testing.T) {
 	t.Parallel()
 	both := func(s *testScreen) { s.laterShows(deadReport(), deadBilling()) }
@@ -156,6 +167,8 @@ func TestWhenXNeedsTheCursorNotice(t *testing.T) {
 		"the user then opens the lock": {thenKeys("enter"), false},
 		"the user then marks the lock": {thenKeys("m"), false},
 		"the user then filters":        {thenKeys("/", "b", "i", "l", "enter"), false},
+		"the user cancels a filter":    {thenKeys("/", "b", "esc"), true},
+		"the user tries a preset":      {thenKeys("w", "w"), true},
 		"the user reads the help":      {thenKeys("?", "?"), true},
 		"the user visits the nodes":    {thenKeys("2", "1"), true},
 		"the cursor comes back": {func(s *testScreen) {

@@ -216,9 +216,9 @@ func (a *App) filterBy(arg string) cmd {
 		a.goTo(viewLocks)
 	}
 	if slices.Contains(filter.Presets, arg) {
-		arg = "is:" + arg
+		return a.setFilter("is:" + arg)
 	}
-	return a.setFilter(arg)
+	return a.chooseByFilter(arg)
 }
 
 func (a *App) sortBy(arg string) cmd {

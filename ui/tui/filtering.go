@@ -90,13 +90,11 @@ func (a *App) setFilter(s string) cmd {
 }
 
 func (a *App) setLocksFilter(s string) cmd {
-	leavesGroup := a.locks.Opened != "" && a.locks.Filter.Source == a.locks.Opened
-	a.locks.Filter = a.parse(s)
-	// A filter chooses the row that it leads to, and so does the way back to a group's row.
-	if !a.locks.Filter.Empty() || leavesGroup {
-		a.advice.recordChoice()
-		a.advice.awaitsRows = a.loaded
+	isInGroup := a.locks.Opened != "" && a.locks.Filter.Source == a.locks.Opened
+	if isInGroup && s == "" { // the cursor returns to the group's row
+		a.chooseNextRow()
 	}
+	a.locks.Filter = a.parse(s)
 	return a.fillLocks()
 }
 

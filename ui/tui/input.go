@@ -56,6 +56,9 @@ func (a *App) onKey(k draw.Key) cmd {
 		if done {
 			a.input = nil
 		}
+		if done && k.Name == "enter" {
+			return a.chooseByFilter(text)
+		}
 		return a.setFilter(text)
 	case a.line != nil:
 		done := a.line.OnKey(k, a.options)

@@ -84,7 +84,7 @@ func (a *App) open() cmd {
 		if a.view != viewEvents {
 			a.enter(viewLocks)
 		}
-		return a.setFilter(to.Filter)
+		return a.chooseByFilter(to.Filter)
 	case to.Node != "":
 		a.nodes.Filter = filter.Filter{} // it may hide the node
 		a.enter(viewNodes)

@@ -1,6 +1,8 @@
 package releasedialog
 
 import (
+	"slices"
+
 	"dlock/inspect"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lockdesc"
@@ -8,6 +10,9 @@ import (
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/screen"
 )
+
+// maxEarlierRows is how many earlier rows a notice names: the latest ones, and the first.
+const maxEarlierRows = 3
 
 // CursorNotice comes before the dialog if the user may have checked another lock than the selected one.
 type CursorNotice struct {
@@ -45,8 +50,15 @@ func (n CursorNotice) Render(sc *screen.Context, below []string) []string {
 	p.Text(sc.Weak, "The cursor has moved: this may not be the lock that you checked.")
 	p.Gap()
 	p.Styled(sc.Strong, "selected", n.Selected.describe(sc, nameWidth))
-	for _, row := range n.Earlier {
+	named := n.Earlier
+	if len(named) > maxEarlierRows {
+		named = slices.Concat(named[:maxEarlierRows-1], named[len(named)-1:])
+	}
+	for _, row := range named {
 		p.Field("earlier", row.describe(sc, nameWidth))
+	}
+	if len(named) < len(n.Earlier) {
+		p.Field("", "and "+words.Number(len(n.Earlier)-len(named))+" more")
 	}
 	p.Paragraph(sc.Plain, "Press X to continue with the selected row, or esc to go back and check it.")
 	dropGapsIfShort(sc, p)
