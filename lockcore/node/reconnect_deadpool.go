@@ -10,7 +10,8 @@ import (
 // A timeout alone does not show that: a server that has stalled still has working connections, and needs no new logins.
 
 // RetirePoolIfDead sends a PING on an idle connection, and retires the pool if that times out. Call it when the server
-// has just replied on a connection that replaces a lost one, so that the silence cannot be the server's.
+// has just replied on a connection that replaces a lost one, so that the silence is hardly the server's. If a stall
+// begins at just that moment, the cost is new logins as the requests need them.
 // It does nothing behind sentinels, for a cluster, and for a node of [FromClient], whose pools cannot be retired.
 func (d *Driver) RetirePoolIfDead(ctx context.Context) {
 	n := d.node
