@@ -45,7 +45,6 @@ var proseAllowed = map[string]int{
 	"ui/cli/internal/cmdutil/completeness.go": 1,
 	"ui/cli/internal/lockcmd/failure.go":      2,
 	"ui/cli/internal/lockcmd/locker.go":       1,
-	"ui/tui/internal/lockview/view_empty.go":  1,
 }
 
 var (

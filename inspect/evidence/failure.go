@@ -15,7 +15,26 @@ type Failure struct {
 	InTunnel bool
 	// RejectsLogin is set if the server wants another user or password.
 	RejectsLogin bool
+	// Connect is set only for Redis.
+	Connect ConnectFailure
 }
+
+// ConnectFailure says at which stage a connection has failed, and how.
+type ConnectFailure uint8
+
+// The failures to connect, by stage: the dial or its tunnel, the TLS handshake, and the first reply.
+const (
+	ConnectOther ConnectFailure = iota // also for a failure on an established connection
+	ConnectUnknownHost
+	ConnectRefused
+	ConnectNoResponse
+	ConnectTunnel
+	ConnectNoTLS
+	ConnectUntrusted
+	ConnectWrongName
+	ConnectClientCertificate // the server has rejected the handshake, as it does for lack of a client certificate
+	ConnectClosed
+)
 
 // Cause is a kind of [Failure].
 type Cause uint8

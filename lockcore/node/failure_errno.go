@@ -61,3 +61,6 @@ func (e errnos) explain(err error) string {
 func ClosedByPeer(err error) bool {
 	return errors.Is(err, io.EOF) || hasErrno(err, systemErrnos.closed)
 }
+
+// RefusedByPeer reports whether a dial has failed because nothing listens at the address.
+func RefusedByPeer(err error) bool { return hasErrno(err, systemErrnos.refused) }

@@ -12,6 +12,7 @@ import (
 	"dlock/demo/store"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/tui/internal/screen"
@@ -88,6 +89,9 @@ func unreached() inspect.Snapshot {
 		n := &s.Target.Nodes[i]
 		n.State, n.Error, n.Since, n.NextTry = inspect.NodeDown, why, ago(9*time.Second), t0.Add(time.Duration(i)*4*time.Second)
 	}
+	s.Target.Nodes[0].Connect = evidence.ConnectRefused
+	s.Target.Nodes[1].Connect = evidence.ConnectUnknownHost
+	s.Target.Nodes[2].Connect = evidence.ConnectNoResponse
 	s.Target.Nodes[3].State = inspect.NodeDenied
 	return s
 }

@@ -154,6 +154,7 @@ func (in *inspection) setState(m *member, state judge.NodeState, why string, now
 	m.status.Error = why
 	m.status.RepliesLate = false
 	m.status.RejectsLogin = false
+	m.status.Connect = evidence.ConnectOther
 	if state == old {
 		return
 	}

@@ -39,6 +39,7 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	in.setState(m, state, f.Text, now)
 	m.status.RepliesLate = f.Cause == evidence.TimedOut && !f.Unconnected
 	m.status.RejectsLogin = f.RejectsLogin
+	m.status.Connect = f.Connect
 }
 
 const (

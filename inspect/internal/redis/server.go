@@ -343,6 +343,7 @@ func failure(err error) error {
 	f.Unsent = inSetup
 	f.Unconnected = inSetup && slices.Contains([]node.Stage{node.Dial, node.Via, node.TLS}, setup.Stage)
 	f.InTunnel = inSetup && setup.Stage == node.Via
+	f.Connect = connectFailureOf(err)
 	f.RejectsLogin = node.Classify(err) == node.Unauthorized
 	switch node.Classify(err) {
 	case node.Unreachable:

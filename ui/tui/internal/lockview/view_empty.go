@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/stores"
@@ -286,32 +285,26 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 
 // stageAdvice says what to check, given the stage at which a connection failed, such as DNS or TLS.
 func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
-	message := strings.ToLower(n.Error)
-	has := func(words ...string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(message, word) })
-	}
 	switch {
 	case n.State == inspect.NodeDenied:
 		return fn.OnlyIf(words.Remedy(t, n) != "", "Rejected: "+words.Remedy(t, n)+".")
 	case n.RepliesLate:
 		return "The server is slow or hung. To wait longer for its replies, start dlock with --timeout 5s."
-	case has("server name"):
-		return "TLS: the certificate is for another hostname. Connect by that name, or set it with --sni."
-	case has("no such host", "host name not found", "resolv", "name resolution", "server misbehaving"):
-		return "DNS: check that the hostname is correct and resolves on this machine."
-	case has("refused"):
-		return "Connection refused: check that the server is running on that port."
-	case has("tunnel"): // a failure through a tunnel; the error's own text already lists possible causes
-		full := fn.OnlyIf(t.Store == dialect.Redis, " and has not reached maxclients")
-		return "Check that the server is running" + full + ", " +
-			"and that the URL has rediss:// exactly if the server uses TLS."
-	case has("tls", "certificate", "x509"):
-		return "TLS: use rediss:// if the server uses TLS, otherwise redis://. Set its CA certificate with --cacert."
-	case has("timeout", "timed out", "in time", "deadline", "unreachable", "no route"):
-		return "No response: check for a firewall, a routing problem or a hung server."
-	default:
-		return ""
 	}
+	return connectAdvice[n.Connect]
+}
+
+var connectAdvice = map[evidence.ConnectFailure]text.Safe{
+	evidence.ConnectUnknownHost:       "DNS: check that the hostname is correct and resolves on this machine.",
+	evidence.ConnectRefused:           "Connection refused: check that the server is running on that port.",
+	evidence.ConnectNoResponse:        "No response: check for a firewall, a routing problem or a hung server.",
+	evidence.ConnectTunnel:            "Tunnel: check that the --via command connects when you run it in a shell.",
+	evidence.ConnectNoTLS:             "TLS: use rediss:// if the server uses TLS, otherwise redis://.",
+	evidence.ConnectUntrusted:         "TLS: set the server's CA certificate with --cacert.",
+	evidence.ConnectWrongName:         "TLS: the certificate is for another hostname. Connect by that name, or set it with --sni.",
+	evidence.ConnectClientCertificate: "TLS: give a client certificate that the server trusts, with --cert and --key.",
+	evidence.ConnectClosed: "Check that the server is running and has not reached maxclients, " +
+		"and that the URL has rediss:// exactly if the server uses TLS.",
 }
 
 // databaseTip is what to try about other databases when no lock is found.

@@ -5,55 +5,41 @@ import (
 	"testing"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 )
 
-func TestAdviceNamesTheStageThatFailed(t *testing.T) {
-	for failure, want := range map[string]string{
-		"the server's certificate is not valid for db.example; specify the correct server name": "--sni",
-		"the server's certificate is not signed by a trusted authority; specify its CA file":    "--cacert",
-		"lookup tls.example: no such host": "DNS",
+func TestAdviceFollowsTheKindOfFailureAndNotItsText(t *testing.T) {
+	options := []string{"--cacert", "--cert", "--sni", "--via", "--timeout", "DNS", "firewall", "refused", "maxclients"}
+	for _, c := range []struct {
+		node inspect.NodeStatus
+		want string
+	}{
+		{inspect.NodeStatus{}, ""},
+		{inspect.NodeStatus{Connect: evidence.ConnectUnknownHost}, "DNS"},
+		{inspect.NodeStatus{Connect: evidence.ConnectRefused}, "refused"},
+		{inspect.NodeStatus{Connect: evidence.ConnectNoResponse}, "firewall"},
+		{inspect.NodeStatus{Connect: evidence.ConnectTunnel}, "--via"},
+		{inspect.NodeStatus{Connect: evidence.ConnectUntrusted}, "--cacert"},
+		{inspect.NodeStatus{Connect: evidence.ConnectWrongName}, "--sni"},
+		{inspect.NodeStatus{Connect: evidence.ConnectClientCertificate}, "--cert"},
+		{inspect.NodeStatus{Connect: evidence.ConnectClosed}, "maxclients"},
+		{inspect.NodeStatus{RepliesLate: true}, "--timeout"},
 	} {
-		if got := stageAdvice(inspect.Target{}, &inspect.NodeStatus{State: inspect.NodeDown, Error: failure}); !strings.Contains(string(got), want) {
-			t.Errorf("%s: got %q, want advice with %s", failure, got, want)
+		c.node.State = inspect.NodeDown
+		c.node.Error = "TLS: no such host: connection refused: timed out"
+		got := string(stageAdvice(inspect.Target{}, &c.node))
+		for _, option := range options {
+			if strings.Contains(got, option) != (option == c.want) {
+				t.Errorf("%+v: got %q, want advice with only %q", c.node, got, c.want)
+			}
 		}
 	}
 }
 
-func TestOnlyAnUnknownHostGetsAdviceOnDNS(t *testing.T) {
-	for failure, want := range map[string]bool{
-		"dial: host name not found":                                      true,
-		"ssh: Could not resolve hostname bastion":                        true,
-		"password: the command failed: unknown username":                 false,
-		"sentinel lookup: no sentinel monitors a primary with this name": false,
-		"sentinel lookup: dial: connection refused":                      false,
-	} {
-		got := stageAdvice(inspect.Target{}, &inspect.NodeStatus{State: inspect.NodeDown, Error: failure})
-		if strings.Contains(string(got), "DNS") != want {
-			t.Errorf("%s: %s", failure, got)
-		}
-	}
-}
-
-func TestASlowServerIsNotBlamedOnAFirewall(t *testing.T) {
-	for reason, want := range map[string]string{
-		"HELLO: timed out": "--timeout", "timed out": "--timeout", "connect: connection timeout": "firewall", "no route to host": "firewall",
-		"TLS: timed out (the port may not use TLS)": "rediss://",
-	} {
-		got := stageAdvice(inspect.Target{}, &inspect.NodeStatus{State: inspect.NodeDown, Error: reason, RepliesLate: want == "--timeout"})
-		if !strings.Contains(string(got), want) {
-			t.Errorf("%s: %s", reason, got)
-		}
-	}
-}
-
-func TestAFullServerIsNotBlamedOnAccessOrOnlyOnTLS(t *testing.T) {
-	for reason, state := range map[string]inspect.NodeState{
-		"HELLO: ERR max number of clients reached":         inspect.NodeDenied,
-		"TLS: connection closed by the server or a tunnel": inspect.NodeDown,
-	} {
-		got := string(stageAdvice(inspect.Target{}, &inspect.NodeStatus{State: state, Error: reason}))
-		if !strings.Contains(got, "maxclients") || strings.Contains(got, "denied") {
-			t.Errorf("%s: %s", reason, got)
-		}
+func TestAFullServerIsNotBlamedOnAccess(t *testing.T) {
+	full := &inspect.NodeStatus{State: inspect.NodeDenied, Error: "HELLO: ERR max number of clients reached"}
+	got := string(stageAdvice(inspect.Target{}, full))
+	if !strings.Contains(got, "maxclients") || strings.Contains(got, "denied") {
+		t.Error(got)
 	}
 }
