@@ -1,6 +1,7 @@
 package agecache
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"maps"
@@ -8,6 +9,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/timeorder"
 )
 
 const (
@@ -31,46 +34,82 @@ func (c *Cache) LastOverlap(db int, key string) time.Time {
 	return c.Overlaps(db).Of(key)
 }
 
-// SaveOverlaps notes that this run has seen such evidence for some locks.
+// SaveOverlaps notes that this run has just seen such evidence for some locks.
 func (c *Cache) SaveOverlaps(db int, keys []string) error {
-	if len(keys) == 0 {
+	seen := make(Overlaps)
+	for _, key := range keys {
+		seen[overlapHash(key)] = c.now()
+	}
+	return c.saveOverlaps(db, seen)
+}
+
+func (c *Cache) saveOverlaps(db int, seen Overlaps) error {
+	if len(seen) == 0 {
 		return nil
 	}
-	all := make(map[holdHash]time.Time)
-	maps.Copy(all, c.Overlaps(db))
-	for _, key := range keys {
-		all[overlapHash(key)] = c.now()
+	for hash, at := range c.Overlaps(db) {
+		seen[hash] = timeorder.Later(at, seen[hash])
 	}
 	return replaceFile(c.currentFile(overlapsFile, db), func(w io.Writer) error {
-		return json.NewEncoder(w).Encode(all)
+		return json.NewEncoder(w).Encode(seen)
 	})
 }
 
 // ShownOverlaps saves the overlaps that a live view shows. An exporter saves none, or each cron job beside it would
 // print them. It is not safe for concurrent use.
 type ShownOverlaps struct {
-	cache   *Cache
-	savedAt map[inspect.ID]time.Time
+	cache *Cache
+	saved map[inspect.ID]shownOverlap
+}
+
+// shownOverlap is the latest overlap of a lock.
+type shownOverlap struct {
+	at time.Time
+	// traced is the finding of a trace, which has no time, and changes with each overlap.
+	traced inspect.Finding
+	// shownAt is when the lock last had the alarm.
+	shownAt time.Time
 }
 
 // ShownOverlaps returns the saver for one live view.
 func (c *Cache) ShownOverlaps() *ShownOverlaps {
-	return &ShownOverlaps{cache: c, savedAt: make(map[inspect.ID]time.Time)}
+	return &ShownOverlaps{cache: c, saved: make(map[inspect.ID]shownOverlap)}
 }
 
-// Save saves each overlap when it first shows, so that it is recalled for as long as its alarm lasts. An alarm that
-// outlasts that time is saved again.
+// Save saves each overlap once, with its own time, however long its alarm lasts.
 func (o *ShownOverlaps) Save(s inspect.Snapshot) error {
-	const slack = 10 * time.Second // for the refresh that ends an alarm
-	maps.DeleteFunc(o.savedAt, func(_ inspect.ID, at time.Time) bool { return s.At.Sub(at) > overlapRetention+slack })
-	var keys []string
+	maps.DeleteFunc(o.saved, func(_ inspect.ID, one shownOverlap) bool { return s.At.Sub(one.shownAt) > overlapRetention })
+	seen := make(Overlaps)
 	for _, l := range s.Locks {
-		if hasTwoHolders(l) && o.savedAt[l.ID].IsZero() && !o.isMuted(l) {
-			o.savedAt[l.ID] = s.At
-			keys = append(keys, l.ID.Key)
+		if !hasTwoHolders(l) || o.isMuted(l) {
+			continue
+		}
+		before := o.saved[l.ID]
+		latest := before.updated(l, s.At)
+		o.saved[l.ID] = latest
+		if latest.at.After(before.at) {
+			seen[overlapHash(l.ID.Key)] = latest.at
 		}
 	}
-	return o.cache.SaveOverlaps(s.Target.DB, keys)
+	return o.cache.saveOverlaps(s.Target.DB, seen)
+}
+
+// updated takes the time at which an overlap first shows, unless an event dates it.
+func (o shownOverlap) updated(l *inspect.Lock, now time.Time) shownOverlap {
+	o.shownAt = now
+	for i := range l.History {
+		if l.History[i].Retaken() {
+			o.at = timeorder.Later(o.at, l.History[i].At)
+		}
+	}
+	for _, f := range l.Findings {
+		if f.ID == evidence.FindingOverrun && f != o.traced {
+			o.traced = f
+			o.at = now
+		}
+	}
+	o.at = cmp.Or(o.at, now)
+	return o
 }
 
 // isMuted reports whether the user has turned the alarm off in the view, which a snapshot does not show.

@@ -1,7 +1,9 @@
 package agecache
 
 import (
+	"maps"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -51,7 +53,7 @@ func TestAnOverlapIsRecalledForItsLockForFiveMinutes(t *testing.T) {
 	}
 }
 
-func TestAViewSavesAnOverlapWhenItFirstShows(t *testing.T) {
+func TestAViewSavesEachOverlapOnceWithItsOwnTime(t *testing.T) {
 	began := time.Unix(1_800_000_000, 0)
 	var s inspect.Snapshot
 	cache := Open(t.TempDir(), []string{"a:1"}, func() time.Time { return s.At })
@@ -65,16 +67,33 @@ func TestAViewSavesAnOverlapWhenItFirstShows(t *testing.T) {
 	}
 
 	shown := cache.ShownOverlaps()
-	for _, c := range []struct{ later, saved time.Duration }{
-		{0, 0},
-		{5 * time.Minute, 0},
-		{6 * time.Minute, 6 * time.Minute},
-	} {
-		s.At = began.Add(c.later)
+	leader := s.Locks[slices.IndexFunc(s.Locks, func(l *inspect.Lock) bool { return l.ID.Key == "leader" })]
+	traced := func(text string) {
+		leader.Findings = []inspect.Finding{{ID: evidence.FindingOverrun, Severity: inspect.High, Text: text}}
+	}
+	const none = -1
+	changes := map[int]func(){
+		9: func() {
+			reason := &inspect.Reason{Cause: inspect.CauseAfterExpiry}
+			leader.History = []inspect.Event{{At: began.Add(8 * time.Minute), Kind: inspect.Taken, Reason: reason}}
+		},
+		10: func() { leader.History = nil },
+		15: func() { traced("1 in all") },
+		17: func() { traced("2 in all") },
+	}
+	for minute, savedMinute := range []int{0, 0, 0, 0, 0, 0, none, none, none, 8, 8, 8, 8, 8, none, 15, 15, 17, 17} {
+		s.At = began.Add(time.Duration(minute) * time.Minute)
+		if changes[minute] != nil {
+			changes[minute]()
+		}
 		err := shown.Save(s)
 		all := cache.Overlaps(2)
-		if err != nil || len(all) != 1 || !all.Of("leader").Equal(began.Add(c.saved)) {
-			t.Errorf("after %s: %v, %v", c.later, all, err)
+		want := Overlaps{}
+		if savedMinute != none {
+			want[overlapHash("leader")] = began.Add(time.Duration(savedMinute) * time.Minute)
+		}
+		if err != nil || !maps.EqualFunc(all, want, time.Time.Equal) {
+			t.Errorf("after %d minutes: %v, %v", minute, all, err)
 		}
 	}
 }
