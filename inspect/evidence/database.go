@@ -11,3 +11,6 @@ type Database struct {
 	// Found lists the keys of a Get that are in this database and not in the inspected one.
 	Found []string
 }
+
+// SlotRange is consecutive hash slots of a cluster, including both ends.
+type SlotRange struct{ From, To int }

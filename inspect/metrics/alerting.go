@@ -2,24 +2,14 @@ package metrics
 
 import (
 	"dlock/inspect"
+	"dlock/inspect/period"
 	"dlock/lockcore/metrics/group"
 )
 
 // This file names the locks behind the counts, since no key becomes a label.
 
 // Problem is a lock that needs attention, or a whole leak.
-type Problem struct {
-	// Lock is, for a leak, the one that has its alarm.
-	Lock   *inspect.Lock
-	Status inspect.Status
-	// Group is the label under which it is counted, which may be that of all other groups.
-	Group string
-	// IsPastLimit says that it has passed a stated limit, for which the alert does not wait.
-	IsPastLimit bool
-	// Leak is the pattern that the locks of a leak share, and LeakSize their number. They are zero for other statuses.
-	Leak     string
-	LeakSize int
-}
+type Problem = period.Sighting
 
 // Problems returns those of the last Snapshot that Observe took in, and must not run beside it. Like the counts, they
 // lack the keys that the first scan has not covered.

@@ -134,21 +134,11 @@ func scannedPart(s inspect.Snapshot) (part inspect.Snapshot, isKnown bool) {
 	if s.Scan.Passes > 0 {
 		return s, true
 	}
-	if !coversChosenKeys(&s.Scan) {
+	if !s.Scan.CoversChosenKeys() {
 		return s, false
 	}
-	s.Locks = slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return !IsScanned(&s, l) })
+	s.Locks = slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return !s.Scan.Covers(l) })
 	return s, true
-}
-
-// IsScanned reports whether the scan has covered a lock's name, so that the counts and [Collector.Problems] include it.
-func IsScanned(s *inspect.Snapshot, l *inspect.Lock) bool {
-	return s.Scan.Passes > 0 || !l.OnlyFound && coversChosenKeys(&s.Scan)
-}
-
-// coversChosenKeys is for a first scan.
-func coversChosenKeys(scan *inspect.Progress) bool {
-	return scan.MatchPercent >= 100 && !slices.Contains(scan.Match, "*")
 }
 
 // countedHolds says by key whether the holds that these events end count as those of a lock. A key

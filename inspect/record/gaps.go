@@ -94,22 +94,9 @@ func (m *summing) seam(f *Frame) bool {
 	for _, q := range m.queues {
 		q.Cut = true
 	}
-	for _, o := range m.down {
-		o.To = c.last
-		o.Over = true
-		o.Cut = true
-		s.Outages = append(s.Outages, *o)
-	}
-	if o := m.short; o != nil {
-		o.To = c.last
-		o.Over = true
-		o.Cut = true
-		s.Shortages = append(s.Shortages, *o)
-	}
+	m.addOutages(m.periods.EndOutages(c.last), true)
 
 	clear(m.open)
-	clear(m.down)
-	m.short = nil
 	m.early = 0
 	return true
 }

@@ -282,6 +282,7 @@ func TestKeepsEveryField(t *testing.T) {
 
 	// These qualify the verdict of a live run. A replay has the events and the statistics of the groups instead.
 	s.QuorumLostAt = time.Time{}
+	s.Target.SlotsWithoutPrimary = nil
 	s.Target.Nodes[0].EvictedAt = time.Time{}
 	s.Target.Nodes[0].Errors = nil
 	l.Traced.TakenOver = time.Time{}

@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/period"
 	"dlock/inspect/timeorder"
 )
 
@@ -31,6 +32,8 @@ type Summary struct {
 	// Shortages are when too few nodes answered, oldest first: no lock, or in a
 	// cluster not every lock, could be taken or renewed.
 	Shortages []Shortage
+	// LostQuorums are when too few nodes could grant locks, oldest first, unless a shortage says all of that.
+	LostQuorums []LostQuorum
 	// Outages are when nodes did not answer; Findings are what was found, about
 	// locks and nodes, worst first and then in the order of their beginning.
 	Outages  []Outage
@@ -177,9 +180,8 @@ type summing struct {
 	uses     map[string][]TracedUse
 	releases map[string][]*Release // by key
 	open     map[string]*Hold
-	down     map[string]*Outage
+	periods  period.Tracker
 	active   []*Found
-	short    *Shortage // the present one, nil for none
 	// early counts the looks until one knew all locks; see heldBefore.
 	early int
 	// What happened at one moment, and the last of each kind and node.
@@ -201,7 +203,7 @@ func (m *summing) mute(l *inspect.Lock) *inspect.Lock {
 
 func newSumming() *summing {
 	return &summing{
-		out: &Summary{}, locks: make(map[string]*lockSum), open: make(map[string]*Hold), down: make(map[string]*Outage),
+		out: &Summary{}, locks: make(map[string]*lockSum), open: make(map[string]*Hold),
 		moments: make(map[string]*moment), restarted: make(map[string]bool), uses: make(map[string][]TracedUse),
 		carried: make(map[string]*Hold), queues: make(map[string]*queue), releases: make(map[string][]*Release),
 	}
@@ -243,8 +245,7 @@ func (m *summing) frame(f *Frame, first, fresh bool) {
 	}
 	seam := !first && m.seam(f)
 	s.To, s.Missed = timeorder.Later(s.To, f.At), s.Missed+f.Missed
-	m.nodes(f, first)
-	m.shortage(f)
+	m.followNodes(f)
 	if !first { // what was before the beginning is no part of it
 		for i := range f.Events {
 			m.event(&f.Events[i])
@@ -271,43 +272,6 @@ func sameDeployment(a, b inspect.Target) bool {
 	return a.Topology == b.Topology && a.Quorum == b.Quorum && slices.EqualFunc(a.Nodes, b.Nodes, func(x, y inspect.NodeStatus) bool {
 		return x.Name == y.Name && x.Addr == y.Addr
 	})
-}
-
-func (m *summing) nodes(f *Frame, first bool) {
-	for _, n := range f.Target().Nodes {
-		old, down := m.down[n.Name]
-		denied := n.State == inspect.NodeDenied
-		silent := n.State == inspect.NodeDown || denied
-		// A node that goes from down to rejecting dlock, or back, begins another outage.
-		if down && (!silent || old.Unreadable != denied) {
-			old.To, old.Over, down = f.At, true, false
-			m.out.Outages = append(m.out.Outages, *old)
-			delete(m.down, n.Name)
-		}
-		if silent && !down {
-			o := &Outage{Node: n.Name, Addr: n.Addr, Why: n.Error, From: f.At, Unreadable: denied}
-			if old == nil && (first && !n.Since.IsZero() || n.Since.After(m.out.From)) {
-				o.From = n.Since
-			}
-			m.down[n.Name] = o
-		}
-	}
-}
-
-func (m *summing) shortage(f *Frame) {
-	t := f.Target()
-	up, needed := t.Up(), t.Needed()
-	reachable := up+t.Unreadable() >= needed
-	switch {
-	case f.pending():
-	case up < needed && m.short == nil:
-		m.short = &Shortage{Up: up, Needed: needed, Of: len(t.Nodes), From: f.At, Unreadable: reachable}
-	case up < needed:
-		m.short.Up, m.short.Unreadable = min(m.short.Up, up), m.short.Unreadable && reachable
-	case m.short != nil:
-		m.short.To, m.short.Over = f.At, true
-		m.out.Shortages, m.short = append(m.out.Shortages, *m.short), nil
-	}
 }
 
 func (m *summing) event(e *inspect.Event) {
@@ -416,7 +380,7 @@ func (m *summing) still(f *Frame, a *Found) (there, other bool) {
 			return n.Severity == a.Severity, true
 		}
 	}
-	return f.pending() || slices.ContainsFunc(a.Nodes, func(name string) bool { _, silent := m.down[name]; return silent }), false
+	return f.pending() || slices.ContainsFunc(a.Nodes, m.isOut), false
 }
 
 func (m *summing) end() {
@@ -430,14 +394,7 @@ func (m *summing) end() {
 	m.endWaits()
 	m.endTracedClients()
 	m.endReleases()
-	if m.short != nil {
-		m.short.To = s.To
-		s.Shortages = append(s.Shortages, *m.short)
-	}
-	for _, o := range m.down {
-		o.To = s.To
-		s.Outages = append(s.Outages, *o)
-	}
+	m.addOutages(m.periods.EndOutages(s.To), false)
 	for _, a := range m.past {
 		s.Findings = append(s.Findings, a.Found)
 	}

@@ -237,7 +237,23 @@ func (in *inspection) addNodes(p *draft) judge.DeploymentFacts {
 		})
 		p.Target.Nodes[n].QuarantineEnds = d.Servers[n].Resting(p.At)
 	}
+	p.Target.SlotsWithoutPrimary = slotsWithoutPrimary(in.layout.Owners, p.Target.Nodes)
 	return d
+}
+
+// slotsWithoutPrimary takes the index of each slot's node, or -1.
+func slotsWithoutPrimary(owners []int16, nodes []judge.NodeStatus) (ranges []evidence.SlotRange) {
+	for slot, owner := range owners {
+		last := len(ranges) - 1
+		switch {
+		case owner >= 0 && nodes[owner].State != judge.NodeDown:
+		case last >= 0 && ranges[last].To == slot-1:
+			ranges[last].To = slot
+		default:
+			ranges = append(ranges, evidence.SlotRange{From: slot, To: slot})
+		}
+	}
+	return ranges
 }
 
 // manyKeys is the number of known keys above which [judge.Rules.ManyKeys] is set. That field tells package judge to

@@ -15,17 +15,19 @@ import (
 // nodeWatcher polls only the nodes.
 type nodeWatcher struct {
 	*exporter
-	outages *problemlog.Outages
+	outages  *problemlog.Outages
+	findings []inspect.NodeFinding
 }
 
 func newNodeWatcher() nodeWatcher {
 	e := newExporter()
-	return nodeWatcher{e, problemlog.NewOutages(e, "prod", func(n inspect.NodeStatus) string { return n.Error })}
+	return nodeWatcher{exporter: e, outages: problemlog.NewOutages(e, "prod", func(n inspect.NodeStatus) string { return n.Error })}
 }
 
 // pollNodes has a node for each letter: up, pending, down, rejecting the login, or in quarantine.
 func (w nodeWatcher) pollNodes(seconds int, letters string) {
 	s := inspect.Snapshot{Target: inspect.Target{Topology: inspect.Redlock, Quorum: len(letters)/2 + 1}}
+	s.Findings = w.findings
 	for i, letter := range letters {
 		n := inspect.NodeStatus{Name: fmt.Sprint("n", i+1), Addr: fmt.Sprintf("r%d:6379", i+1), State: inspect.NodeUp}
 		switch letter {
@@ -71,6 +73,7 @@ func TestAnOutageIsLoggedWhenItBeginsAndEnds(t *testing.T) {
 		},
 		"udd upp uqq uuu": {gone, gone, lost, returned, returned, regained + "|duration=30s"},
 		"urr":             {"unreadable|node=n2", "unreadable|node=n3"},
+		"u d r d u":       {gone, returned + "|duration=30s"},
 		"d q u":           {gone, returned, lost, regained},
 		"uuud uuu":        {gone, `msg="node removed"|node=n4`},
 	} {
@@ -85,6 +88,37 @@ func TestAnOutageIsLoggedWhenItBeginsAndEnds(t *testing.T) {
 			w.want(t, want...)
 		})
 	}
+}
+
+func TestARestartThatPagesHasOneLine(t *testing.T) {
+	w := newNodeWatcher()
+	poll := func(seconds, restartedAt int, severity inspect.Severity) {
+		restart := inspect.NodeFinding{ID: evidence.FindingRestarted, Severity: severity, Nodes: []string{"n2"}}
+		restart.At = evidence.MomentOf(at(restartedAt))
+		w.findings = []inspect.NodeFinding{restart}
+		w.pollNodes(seconds, "uuu")
+	}
+	poll(10, 0, inspect.Medium)
+	w.want(t)
+	poll(200, 9, inspect.High)
+	w.want(t, `msg="node restarted"|node=n2 addr=r2:6379 locks="possibly lost" since=`)
+
+	// A node in a crash loop gets a line a minute.
+	for range 12 {
+		poll(10, w.second, inspect.High)
+	}
+	w.want(t, "restarted", "restarted")
+}
+
+func TestAClustersLineHasTheSlotsWithoutAPrimary(t *testing.T) {
+	w := newNodeWatcher()
+	s := inspect.Snapshot{At: start, Target: inspect.Target{
+		Topology:            inspect.Cluster,
+		Nodes:               []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}, {Name: "n2", State: inspect.NodeDown}},
+		SlotsWithoutPrimary: []evidence.SlotRange{{From: 7, To: 7}, {From: 8192, To: 16383}},
+	}}
+	w.outages.Observe(&s)
+	w.want(t, "unreachable", `msg="quorum lost"|not_voting=n2 slots=7,8192-16383 `)
 }
 
 func TestAFlappingNodeHasLinesOnlyForItsLongOutages(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/period"
 )
 
 // An alert counts the locks of a group, so it also fires on a series of problems that are each too short for a line.
@@ -15,7 +16,7 @@ import (
 const minExcess = 30 * time.Second
 
 type seriesID struct {
-	subject subject
+	subject period.Subject
 	group   string
 }
 
@@ -26,7 +27,7 @@ type series struct {
 	problems int
 
 	// example and hasLongProblem are about the present poll. A long problem has its own line.
-	example        *problem
+	example        *period.Problem
 	hasLongProblem bool
 
 	// identity is nil until there is a line, and is repeated in the one about the end.
@@ -35,22 +36,22 @@ type series struct {
 }
 
 // addToSeries leaves out a loss, which has its line at once, and the statuses that no alert counts.
-func (g *Log) addToSeries(p *problem, now time.Time) {
-	if p.subject == aboutLoss || p.Status.Name == inspect.StatusPartial || p.Status.Name == inspect.StatusUnknown {
+func (g *Log) addToSeries(p *period.Problem, now time.Time) {
+	if p.Subject == period.AboutLoss || p.Status.Name == inspect.StatusPartial || p.Status.Name == inspect.StatusUnknown {
 		return
 	}
-	id := seriesID{p.subject, p.Group}
+	id := seriesID{p.Subject, p.Group}
 	r := g.series[id]
 	if r == nil {
 		r = &series{since: now}
 		g.series[id] = r
 	}
-	if len(p.logged) > 0 || p.isDue(now) {
+	if p.IsEstablished {
 		r.hasLongProblem = true
 		return
 	}
 	r.example = p
-	if p.since.Equal(now) {
+	if p.From.Equal(now) {
 		r.problems++
 	}
 }
@@ -75,7 +76,7 @@ func (g *Log) followSeries(s *inspect.Snapshot, sinceLastPoll time.Duration) {
 }
 
 // endPoll returns one of the short problems of this poll, or nil if it has none that needs a line.
-func (r *series) endPoll(now time.Time, sinceLastPoll time.Duration) (example *problem) {
+func (r *series) endPoll(now time.Time, sinceLastPoll time.Duration) (example *period.Problem) {
 	if !r.hasLongProblem {
 		example = r.example
 	} else if r.identity == nil {

@@ -34,6 +34,7 @@ func (r report) overview(s *record.Summary) {
 		return stuckWithoutHold[f.Key] && saysStuck(f.Finding)
 	})
 	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) && !isProven(f) })
+	r.shortLostQuorums(s)
 	r.shortShortages(s)
 	r.shortLosses(s)
 	r.shortSerious(s, stuck, stuckWithoutHold)
@@ -235,6 +236,22 @@ func (r report) heldAfterGap(s *record.Summary, key string, h record.Hold) strin
 		return ""
 	}
 	return ". The next holder seen was " + r.client(key, holds[i+1].Owner, holds[i+1].Token)
+}
+
+func (r report) shortLostQuorums(s *record.Summary) {
+	for _, o := range firstFew(s.LostQuorums) {
+		when := r.while(o.From, o.To, o.Over, o.Cut)
+		switch {
+		case o.Worst.Nodes == 1:
+			r.line("* **The server could not grant locks** %s", when)
+		case s.Target.Topology == inspect.Cluster:
+			r.line("* **Some shards could not grant locks** %s: %d of %d could", when, o.Worst.Granting, o.Worst.Nodes)
+		default:
+			r.line("* **The quorum was lost** %s: %d of %d nodes could grant locks, and %s",
+				when, o.Worst.Granting, o.Worst.Nodes, output.NodesNeeded(o.Worst.Needed))
+		}
+	}
+	r.seeBelow(len(s.LostQuorums), "such period")
 }
 
 func (r report) shortShortages(s *record.Summary) {

@@ -238,3 +238,11 @@ func TestTheSummaryHasEachProblemOnceAndBeforeHealthyWaits(t *testing.T) {
 		t.Errorf("a finding repeats the status:\n%s", summary)
 	}
 }
+
+func TestTheSummaryNamesALostQuorum(t *testing.T) {
+	lost := record.LostQuorum{
+		Worst: inspect.Quorum{Nodes: 3, Needed: 2, Granting: 1}, From: clitest.Now, To: clitest.Now.Add(12 * time.Second), Over: true,
+	}
+	wantReport(t, &record.Summary{LostQuorums: []record.LostQuorum{lost}},
+		[]string{"**The quorum was lost** from ", " for 12s: 1 of 3 nodes could grant locks, and 2 are needed"}, []string{"reachable"})
+}
