@@ -117,8 +117,9 @@ func (o *ShownOverlaps) isMuted(l *inspect.Lock) bool {
 	return dialect.MatchesAny(o.cache.Muted(), l.ID.Key) && !hasTwoHolders(l.Mute())
 }
 
+// hasTwoHolders leaves out the exporter's overlaps, which other commands get from there, and only while they last.
 func hasTwoHolders(l *inspect.Lock) bool {
-	return len(l.Findings) > 0 && l.Status().Name == inspect.StatusTwoHolders
+	return len(l.Findings) > 0 && l.WithoutReportedProblem().Status().Name == inspect.StatusTwoHolders
 }
 
 // Overlaps reads the file of a database.

@@ -91,8 +91,9 @@ func (c *Case) addReportedAge() {
 }
 
 // WithoutReport returns the lock with only the age and the renewals that dlock has seen on this machine. Its
-// status stays. It returns l itself if there was no [Report] about it.
+// status stays, unless that is a [ReportedProblem]. It returns l itself if there was no report about it.
 func (l *Lock) WithoutReport() *Lock {
+	l = l.WithoutReportedProblem()
 	if !l.start.hasReport {
 		return l
 	}

@@ -3,8 +3,9 @@ package judge
 import "slices"
 
 // Mute returns a copy of the lock without unconfirmed alarms, for a key whose user expects them.
-// Its findings stay, at low severity.
+// Its findings stay, at low severity, apart from those of an exporter.
 func (l *Lock) Mute() *Lock {
+	l = l.WithoutReportedProblem()
 	out := *l
 	out.Muted = true
 	out.Findings = slices.Clone(l.Findings)

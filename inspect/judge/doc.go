@@ -29,6 +29,7 @@
 //   - finding: the rules and texts of the findings about locks. [Finding.Confirmed] says how certain one is.
 //   - status: a lock's most important condition, such as BLOCKING, whether that is a problem, and its [Assessment].
 //     Only this package builds a [Status]. An [Inquiry] has all that dlock why decides differently.
+//     status_reported.go takes an exporter's problems as evidence.
 //   - alarm: when an alarm starts and ends, and which of several locks has it.
 //
 // The other topics:

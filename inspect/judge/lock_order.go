@@ -69,6 +69,9 @@ func (l *Lock) Place() int {
 // Watched reports whether a row counts for alerts and exit codes. A possible lock counts only under names
 // at which the user expects locks, so that a check of those cannot pass by ignoring it.
 func (s *Snapshot) Watched(l *Lock) bool {
+	if l.ReportedProblem() != nil {
+		return true
+	}
 	if l.OnlyFound {
 		return l.IsCertain()
 	}

@@ -176,10 +176,12 @@ func (l *Lock) HoldStatus() Status { return statusRules[l.decide().holdRank].Sta
 
 func (l *Lock) worstRank(p presence, copies CopyVerdict) uint8 {
 	ofCopies := copies.Status()
+	reported := l.ReportedProblem()
 	for i := range statusRules {
 		r := &statusRules[i]
 		mayApply := r.Status == ofCopies || r.of&p != 0
-		if mayApply && (r.when == nil || r.when(l)) {
+		isReported := reported != nil && r.Status == reported.Status
+		if isReported || mayApply && (r.when == nil || r.when(l)) {
 			return uint8(i)
 		}
 	}

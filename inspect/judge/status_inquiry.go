@@ -49,8 +49,10 @@ func (s *Snapshot) Inquire(in Inquiry, assess func(*Lock) Assessment) func(*Lock
 		if excusesRaces && a.Copies == CopiesDegraded && !l.mayHaveLostVote(a.Age, started) {
 			a.Copies = CopiesSufficient
 		}
-		in.awaitAge(l, &a, s.At)
-		in.withholdLateAlarm(l, &a)
+		if l.ReportedProblem() == nil { // the exporter has observed for long enough
+			in.awaitAge(l, &a, s.At)
+			in.withholdLateAlarm(l, &a)
+		}
 		return a
 	}
 }

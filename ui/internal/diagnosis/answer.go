@@ -130,6 +130,9 @@ type Fact struct {
 
 // Explain returns the answer about one lock: it turns the lock's assessment into a verdict, evidence and steps.
 func (w Writer) Explain(c Case) Answer {
+	if c.Lock.ReportedProblem() != nil {
+		return w.explainReported(c)
+	}
 	s := explainedLock{Writer: w, Case: c, key: keyWithName(w.Voice, c.Lock), now: w.Snapshot.At}
 	answer := s.withOwnStall(s.withSkippedNodes(s.withStrayCopy(s.atLastReply())))
 

@@ -44,7 +44,7 @@
 //
 //   - name: which locks the user means by a resource's name.
 //   - data: keys that may be data instead of locks, and what they store.
-//   - hold: holds that end, expire or overlap, and values that change without a release.
+//   - hold: holds that end, expire or overlap, values that change without a release, and an exporter's problems.
 //   - client: what is known of holders and waiters, such as their commands or a shared proxy.
 //   - statement: the hold limits and leaders that the user has stated.
 //   - server: evictions, failovers, errors and stalls that may explain a lock's state.

@@ -20,7 +20,11 @@ func (c Case) showsOverlap() bool {
 // saves these keys, so that a later run about one of them can still warn of the overlap; see [Run.EarlierOverlap].
 func (s *Survey) Overlaps() (keys []string) {
 	for _, c := range slices.Concat(s.Problems, s.Suspects) {
-		if c.showsOverlap() {
+		own := *c
+		if c.Lock.ReportedProblem() != nil { // this run has not seen that, and would save it with the present time
+			own = Of(&s.Snapshot, c.Lock.WithoutReportedProblem())
+		}
+		if own.showsOverlap() {
 			keys = append(keys, c.Lock.ID.Key)
 		}
 	}

@@ -14,6 +14,8 @@ import (
 // Why says in one sentence what the state of a lock of this snapshot means.
 func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
 	switch status := l.Status(); {
+	case l.HasReportedStatus():
+		return "reported by the exporter, " + sinceOfProblem(l.ReportedProblem(), now)
 	case !l.OnRedis():
 		return whyInStore(l)
 	case l.Companion != nil && (len(l.Findings) == 0 || l.Votes.Unreachable > 0 && l.Votes.Suffice(l.Votes.Unreachable)):
@@ -52,6 +54,15 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return "no quorum: found on " + lockdesc.VotesOf(l).Text() + "; its holder may still be running"
 	}
 	return whyUnknown(l)
+}
+
+// ExporterHas gives the status and the time of an exporter's problem.
+func ExporterHas(p *inspect.ReportedProblem, now time.Time) text.Safe {
+	return "the exporter reports " + StatusWord(p.Status) + ", " + sinceOfProblem(p, now)
+}
+
+func sinceOfProblem(p *inspect.ReportedProblem, now time.Time) text.Safe {
+	return "since " + text.TimeOfDay(p.Since, now, time.TimeOnly) + " (" + Coarse(now, p.Since) + " ago)"
 }
 
 // isWaitingAttempt is false for a token that was left before the lock was lost, whose client may have given up long ago.

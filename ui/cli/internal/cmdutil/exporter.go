@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,7 +22,7 @@ import (
 const (
 	// exporterRetry is how soon the live view queries an exporter again that it could not use.
 	exporterRetry = 15 * time.Second
-	// exporterRecheck is how often it checks that the exporter still has the same statements.
+	// exporterRecheck is how often it asks for the exporter's problems, and checks that its statements are the same.
 	exporterRecheck = 30 * time.Second
 )
 
@@ -42,12 +43,14 @@ type exporterLink struct {
 	inBackground bool
 	onFailure    func(sentence string)
 	onlyAges     bool // see [Factory.UseExportersAges]
+	// takesProblems is set for the commands that only show locks.
+	takesProblems bool
 
 	// recheck asks the live view's link to query the exporter at once.
 	recheck chan struct{}
 
 	querying sync.Mutex
-	wanted   exported.Query
+	wanted   exported.Query // changes under both locks
 
 	mu       sync.Mutex
 	state    ExporterState
@@ -59,17 +62,25 @@ type exporterLink struct {
 }
 
 // UseExporter makes the inspectors start with what the exporter knows, if the settings name one. Their first read
-// waits for it, and prints one line if it fails. It must precede connecting. A release may rely only on
-// [inspect.Lock.ProvenAge].
+// waits for it, and prints one line if it fails. It must precede connecting.
 func (f *Factory) UseExporter() {
 	for _, d := range f.Deployments() {
 		d.linkExporter(func(sentence string) { d.Warnf("%s", sentence) })
 	}
 }
 
-// UseExportersAges is [Factory.UseExporter] for one deployment, and leaves out what decides which keys are locks.
-func (f *Factory) UseExportersAges() {
+// UseExporterForRelease is [Factory.UseExporter] for one deployment, without the exporter's problems. A release may
+// rely only on [inspect.Lock.ProvenAge].
+func (f *Factory) UseExporterForRelease() {
 	f.linkExporter(func(sentence string) { f.Warnf("%s", sentence) })
+	if f.exporter != nil {
+		f.exporter.takesProblems = false
+	}
+}
+
+// UseExportersAges is [Factory.UseExporterForRelease], and also leaves out what decides which keys are locks.
+func (f *Factory) UseExportersAges() {
+	f.UseExporterForRelease()
 	if f.exporter != nil {
 		f.exporter.onlyAges = true
 	}
@@ -125,9 +136,9 @@ func (e *exporterLink) want(query exported.Query) {
 	}
 	e.querying.Lock()
 	defer e.querying.Unlock()
-	e.wanted = query
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.wanted = query
 	if e.state.Failure == "" {
 		e.state.IsSettled = false
 	}
@@ -149,7 +160,7 @@ func (f *Factory) CheckExporter(ctx context.Context, c *Connection) (ExporterSta
 
 func (f *Factory) linkExporter(onFailure func(string)) {
 	if f.Settings.HasExporter() {
-		f.exporter = &exporterLink{f: f, onFailure: onFailure}
+		f.exporter = &exporterLink{f: f, onFailure: onFailure, takesProblems: true}
 	}
 }
 
@@ -163,6 +174,12 @@ func (f *Factory) ExporterState() ExporterState {
 func (f *Factory) HasExporterEvidence() bool {
 	evidence, _ := f.exporter.current()
 	return evidence != nil
+}
+
+// LacksExportersProblems reports whether the command has got the exporter's evidence, but can take no problems from it.
+func (f *Factory) LacksExportersProblems() bool {
+	evidence, _ := f.exporter.current()
+	return evidence != nil && (!evidence.ListsProblems || evidence.IsUnconfirmed)
 }
 
 // ExporterErr is the result of a check that has found nothing: it is incomplete without the exporter's evidence.
@@ -180,6 +197,19 @@ func (e *exporterLink) current() (*exported.Evidence, ExporterState) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.evidence, e.state
+}
+
+// overlay adds the problems of some evidence, which may be nil, to the locks of one read or Watch.
+func (e *exporterLink) overlay(evidence *exported.Evidence) *exported.Overlay {
+	if !e.takesProblems {
+		evidence = nil
+	}
+	s := &e.f.Settings
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return evidence.Overlay(exported.Own{
+		Exempt: slices.Concat(s.Mute, s.Look.Data), Statements: s.Statements, Keys: e.wanted.Keys,
+	})
 }
 
 // await queries the exporter unless that was done. own reads the servers without its evidence.
@@ -201,7 +231,7 @@ func (e *exporterLink) awaitChange(ctx context.Context, own Inspector, have *exp
 		e.pause(ctx)
 	}
 	for ; ctx.Err() == nil; e.pause(ctx) {
-		if have != nil && !e.needsReplacing(ctx, have) {
+		if have != nil && !e.needsReplacing(ctx, own, have) {
 			continue
 		}
 		e.query(ctx, own)
@@ -214,11 +244,19 @@ func (e *exporterLink) awaitChange(ctx context.Context, own Inspector, have *exp
 }
 
 // needsReplacing is false if the exporter cannot be reached, since its statements most likely still apply.
-func (e *exporterLink) needsReplacing(ctx context.Context, have *exported.Evidence) bool {
+// Its problems may not, so each call renews or drops them.
+func (e *exporterLink) needsReplacing(ctx context.Context, own Inspector, have *exported.Evidence) bool {
 	reply, err := e.fetch(ctx, exported.Query{NoLocks: true})
+	var later *exported.Evidence
+	if err == nil && reply.HasProblems() {
+		ours, _ := own.Get(ctx) // the nodes have any error
+		// Evidence of other servers, or of an exporter that has stopped polling, is nil.
+		later, _ = reply.About(ours.Target, have.Deployment(), func([]string) []*inspect.Lock { return nil })
+	}
 	if ctx.Err() != nil {
 		return false
 	}
+	have.RenewProblems(later)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	retriesCut := errors.Is(e.shortfall, exported.ErrCut) && !e.hasRetriedCut

@@ -69,7 +69,8 @@ func (i *informedInspector) inform(old, evidence *exported.Evidence) {
 
 func (i *informedInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
 	if !i.link.inBackground {
-		return i.ready(ctx).Watch(ctx, emit)
+		in := i.ready(ctx)
+		return in.Watch(ctx, i.withProblems(emit))
 	}
 	for {
 		hasChanged, err := i.watchUntilChange(ctx, emit)
@@ -77,6 +78,18 @@ func (i *informedInspector) Watch(ctx context.Context, emit func(inspect.Snapsho
 			return err
 		}
 	}
+}
+
+// overlay follows [informedInspector.ready].
+func (i *informedInspector) overlay() *exported.Overlay {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.link.overlay(i.evidence)
+}
+
+func (i *informedInspector) withProblems(emit func(inspect.Snapshot)) func(inspect.Snapshot) {
+	problems := i.overlay()
+	return func(s inspect.Snapshot) { emit(problems.AddToScan(s)) }
 }
 
 // watchUntilChange ends when it has replaced the inspector.
@@ -93,7 +106,7 @@ func (i *informedInspector) watchUntilChange(ctx context.Context, emit func(insp
 		i.awaitGuards(unchanged)
 		arrived <- evidence
 	}()
-	err := i.current().Watch(unchanged, emit)
+	err := i.current().Watch(unchanged, i.withProblems(emit))
 	hasFailed := unchanged.Err() == nil
 	end()
 	evidence := <-arrived
@@ -137,13 +150,27 @@ func (i *informedInspector) Guard(ctx context.Context, keys ...string) *inspect.
 }
 
 func (i *informedInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
-	return i.ready(ctx).Look(ctx)
+	s, err := i.ready(ctx).Look(ctx)
+	if err != nil { // a key that is not listed may be held then
+		s.Locks = i.overlay().AddToLocks(s.Locks)
+		return s, err
+	}
+	return i.overlay().AddToScan(s), nil
 }
 
 func (i *informedInspector) Stream(
 	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
 ) (inspect.Snapshot, error) {
-	return i.ready(ctx).Stream(ctx, emit)
+	in := i.ready(ctx)
+	problems := i.overlay()
+	s, err := in.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
+		return emit(at, problems.AddToLocks(locks))
+	})
+	unlisted := problems.Unlisted(&s)
+	if err == nil && len(unlisted) > 0 {
+		err = emit(s.At, unlisted)
+	}
+	return s, err
 }
 
 // Get leaves the exporter's evidence out of the live view's reads, which are for releases.
@@ -151,6 +178,8 @@ func (i *informedInspector) Get(ctx context.Context, keys ...string) (inspect.Sn
 	s, err := i.ready(ctx).Get(ctx, keys...)
 	if i.link.inBackground {
 		s.Locks = replaced(s.Locks, func(n int) *inspect.Lock { return s.Locks[n].WithoutReport() })
+	} else {
+		s.Locks = i.overlay().AddToLocks(s.Locks)
 	}
 	return s, err
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"dlock/inspect"
 	"dlock/ui/cli/internal/exported"
+	"dlock/ui/cli/internal/shared"
 	"dlock/ui/internal/document"
 )
 
@@ -30,6 +32,7 @@ func (e *exporter) evidence(w http.ResponseWriter, r *http.Request, asked []*dep
 		}
 		parts = append(parts, exported.Part{
 			Served: e.served(snapshots[i]), StuckAfter: d.stuckAfter, LastSeen: d.collector.StatedLastSeen(), Started: d.started,
+			Problems: query.SelectProblems(d.problems(), e.servedLock),
 		})
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -51,4 +54,8 @@ func (e *exporter) evidence(w http.ResponseWriter, r *http.Request, asked []*dep
 	if exported.Write(out, parts, query, now) != nil || finish() != nil {
 		panic(http.ErrAbortHandler) // so that the client does not take the response for complete
 	}
+}
+
+func (e *exporter) servedLock(l *inspect.Lock) shared.Part {
+	return e.served(document.Part{Snapshot: inspect.Snapshot{Locks: []*inspect.Lock{l}}})
 }

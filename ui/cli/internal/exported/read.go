@@ -10,6 +10,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"dlock/inspect"
@@ -64,6 +65,8 @@ type Evidence struct {
 	leaders    agecache.SeenLeaders
 	// masked has the statements whose globs are masked, which statements lacks.
 	masked inspect.Statements
+	// problems is nil if there are none. It is the only field that changes later.
+	problems atomic.Pointer[problemList]
 	// globs say where the exporter finds locks.
 	globs []string
 	// firstKeys are those of its worst locks.
@@ -73,6 +76,8 @@ type Evidence struct {
 	Sightings  Sightings
 	// IsUnconfirmed says that nothing shows whether the servers are the same.
 	IsUnconfirmed bool
+	// ListsProblems is false for an exporter that is too old for that.
+	ListsProblems bool
 
 	// ownStuckAfter is StuckAfter even if that does not apply, and ownGlobs lacks those that were guessed.
 	ownStuckAfter time.Duration
@@ -260,6 +265,7 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 	case d.Groups != nil:
 		e.groups, err = agecache.DecodeGroups(d.Groups, theirs, e.at)
 	}
+	e.takeProblems(d.Problems)
 	return e, err
 }
 

@@ -33,6 +33,17 @@ type deployment struct {
 	Groups       json.RawMessage `json:"groups"`
 	// IsIncomplete says that the exporter has not finished its first scan.
 	IsIncomplete bool `json:"incomplete,omitempty"`
+	// Problems is nil in the reply of 0.26.0 and earlier.
+	Problems []problem `json:"problems"`
+}
+
+type problem struct {
+	Key      string `json:"key"`
+	KeyBytes []byte `json:"key_b64,omitempty"`
+	Status   string `json:"status"`
+	Holder   holder `json:"holder"`
+	// LastedMS is how long before the snapshot it began.
+	LastedMS int64 `json:"lasted_ms"`
 }
 
 type target struct {

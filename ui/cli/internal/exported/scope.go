@@ -50,7 +50,8 @@ func (e *Evidence) addKey(key string, status inspect.StatusName) {
 	if status == inspect.StatusPerhaps || status == inspect.StatusData || e.target.Store != "" {
 		return
 	}
-	if status != inspect.StatusHeld && len(e.firstKeys) < maxFirstKeys && !dialect.IsMaskedName(key) {
+	isFirst := status != inspect.StatusHeld && len(e.firstKeys) < maxFirstKeys && !dialect.IsMaskedName(key)
+	if isFirst && !slices.Contains(e.firstKeys, key) {
 		e.firstKeys = append(e.firstKeys, key)
 	}
 

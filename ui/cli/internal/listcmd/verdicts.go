@@ -11,6 +11,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // recallingInspector adds to single reads what dlock why has just found about the same locks. A release does not
@@ -25,6 +26,8 @@ type recallingInspector struct {
 	overlaps *cmdutil.OverlapNotes
 	// notes date the verdicts, by key.
 	notes map[string]text.Safe
+	// reported dates the exporter's problems, by key.
+	reported map[string]text.Safe
 	// lacksWaiters says that some key may have waiters that were not seen.
 	lacksWaiters bool
 }
@@ -42,6 +45,7 @@ func recallVerdicts(f *cmdutil.Factory, in cmdutil.Connections) (warn func()) {
 			verdicts:  sync.OnceValue(in[i].State.Verdicts),
 			state:     in[i].State,
 			notes:     make(map[string]text.Safe),
+			reported:  make(map[string]text.Safe),
 		}
 		in[i].Inspector = r
 		all = append(all, r)
@@ -89,6 +93,7 @@ func (r *recallingInspector) recall(now time.Time, locks []*inspect.Lock) []*ins
 	if len(locks) > 0 {
 		r.overlapsOf(locks[0].ID.DB).Add(locks, now)
 	}
+	r.dateReported(now, locks)
 	verdicts := r.verdicts()
 	if len(verdicts) == 0 {
 		return locks
@@ -103,6 +108,16 @@ func (r *recallingInspector) recall(now time.Time, locks []*inspect.Lock) []*ins
 		}
 	}
 	return locks
+}
+
+// dateReported notes the exporter's problems, since a table has no column for their time.
+func (r *recallingInspector) dateReported(now time.Time, locks []*inspect.Lock) {
+	for _, l := range locks {
+		p := l.ReportedProblem()
+		if p != nil && r.f.Format != "text" {
+			r.reported[l.ID.Key] = text.Argument(l.ID.Key) + ": " + words.ExporterHas(p, now)
+		}
+	}
 }
 
 // overlapsOf reads the file once. A command reads only one database.
@@ -120,12 +135,15 @@ func (r *recallingInspector) addUnlisted(s inspect.Snapshot, err error) {
 	}
 }
 
-func (r *recallingInspector) hasNotes() bool { return len(r.notes) > 0 || !r.overlaps.IsEmpty() }
+func (r *recallingInspector) hasNotes() bool {
+	return len(r.notes)+len(r.reported) > 0 || !r.overlaps.IsEmpty()
+}
 
 func (r *recallingInspector) warn() {
 	if !slices.Contains([]string{"table", "wide", "text"}, r.f.Format) {
 		return
 	}
+	r.f.WarnOfSome(r.reported, "the exporter also has a problem")
 	r.f.WarnOfSome(r.notes, "dlock why also found a problem")
 	r.overlaps.Warn()
 }
