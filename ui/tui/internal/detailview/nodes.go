@@ -16,7 +16,7 @@ func addVotes(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	if l.Votes.Of > 1 && l.State != inspect.Expired {
 		p.Field("VOTES", words.Tally(l))
 	}
-	if l.OnRedis() {
+	if l.OnRedis() && len(l.Copies) > 0 {
 		p.Add(copiesTable(sc, l, p.Width)...)
 	}
 }
