@@ -33,7 +33,7 @@ func (m *summing) addOutages(ended []*period.Outage, isCut bool) {
 		case o.Kind == period.NodeOut:
 			s.Outages = append(s.Outages, Outage{
 				Node: o.Node.Name, Addr: o.Node.Addr, Why: o.Node.Error, Unreadable: o.Node.State == inspect.NodeDenied,
-				From: o.From, To: o.To, Over: isOver, Cut: isCut,
+				From: o.From, To: o.To, Over: isOver, Cut: isCut, Removed: o.Ending == period.Removed,
 			})
 		case o.Kind == period.QuorumUnreadable:
 			s.Shortages = append(s.Shortages, Shortage{

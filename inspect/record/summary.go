@@ -148,6 +148,8 @@ type Outage struct {
 	Cut             bool // a [Break] began at To, so the end was not seen
 	// Unreadable says that the node was reachable all along, and dlock could not read it.
 	Unreadable bool
+	// Removed says that it was over because the node had left the deployment.
+	Removed bool
 }
 
 // Found is a finding and for how long it held. Key is empty for one about nodes.

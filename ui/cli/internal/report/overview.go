@@ -288,7 +288,11 @@ func (r report) shortOutages(s *record.Summary) {
 		}) {
 			continue // the line about the server has said it
 		}
-		r.line("* %s %s", outageText(o, r.prose("", o.Node)), r.while(o.From, o.To, o.Over, o.Cut))
+		when := r.while(o.From, o.To, o.Over, o.Cut)
+		if o.Removed {
+			when += ", and was then no longer among the nodes"
+		}
+		r.line("* %s %s", outageText(o, r.prose("", o.Node)), when)
 	}
 	r.seeBelow(len(s.Outages), "outage")
 }

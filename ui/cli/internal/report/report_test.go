@@ -244,5 +244,5 @@ func TestTheSummaryNamesALostQuorum(t *testing.T) {
 		Worst: inspect.Quorum{Nodes: 3, Needed: 2, Granting: 1}, From: clitest.Now, To: clitest.Now.Add(12 * time.Second), Over: true,
 	}
 	wantReport(t, &record.Summary{LostQuorums: []record.LostQuorum{lost}},
-		[]string{"**The quorum was lost** from ", " for 12s: 1 of 3 nodes could grant locks, and 2 are needed"}, []string{"reachable"})
+		[]string{"**The quorum was lost** from ", " for 12.0s: 1 of 3 nodes could grant locks, and 2 are needed"}, []string{"reachable"})
 }
