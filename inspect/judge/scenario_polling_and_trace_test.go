@@ -36,6 +36,8 @@ type server struct {
 	last      Lock
 	// overrun says that polling has raised that alarm, and not withdrawn it.
 	overrun bool
+	// replaces, if not nil, returns the commands that clients send in place of one.
+	replaces func(words []string) [][]string
 }
 
 func newServer(t *testing.T, polls, traces bool) *server {
@@ -74,7 +76,13 @@ func (s *server) stored() string {
 func (s *server) command(client string, words ...string) {
 	s.now = s.now.Add(100 * time.Microsecond)
 	s.accessed = s.now
-	s.monitor.WriteString(monitorLine(s.now, client, words...))
+	sent := [][]string{words}
+	if s.replaces != nil {
+		sent = s.replaces(words)
+	}
+	for _, words := range sent {
+		s.monitor.WriteString(monitorLine(s.now, client, words...))
+	}
 }
 
 func monitorLine(at time.Time, client string, words ...string) string {

@@ -41,6 +41,8 @@ func (l *lock) extend(o *op) {
 	}
 
 	if current != nil {
+		byOtherHost := o.kind == opExpire && current.client.onOtherHost(o.client)
+		current.extendedByOther = current.extendedByOther || byOtherHost
 		l.setExpiry(current, o)
 	}
 	if !l.known() {

@@ -42,6 +42,8 @@ type hold struct {
 	extended bool
 	fullTTL  time.Duration
 	cut      cut
+	// extendedByOther says that another host has set its TTL without a check, as any host does with a session.
+	extendedByOther bool
 
 	ending
 	releasedAt instant // when the client gave it up, in time or not

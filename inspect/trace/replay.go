@@ -204,7 +204,7 @@ func (r *Replay) endCapture() {
 		l.settle(t.period.now, true)
 	}
 	t.recordAll(true)
-	t.recordUnseenHolds()
+	t.recordUnprovenHolds()
 }
 
 // ReadSample parses MONITOR's replies as the server sends them, and keeps the result for

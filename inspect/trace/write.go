@@ -24,7 +24,7 @@ func (l *lock) store(o *op) {
 	isStored := h != nil && h.stored()
 
 	switch {
-	case o.kind == opStoreIf && current == nil:
+	case o.kind == opStoreIf && current == nil && !l.renewsOpenAttempt(w, o):
 		if !l.known() {
 			l.forget()
 		}
@@ -51,6 +51,12 @@ func (l *lock) store(o *op) {
 		l.insert(h, o.member)
 	}
 	l.renew(l.prove(o), o)
+}
+
+// renewsOpenAttempt reports whether a SET XX comes from a client that has worked since its attempt w, which may be nil.
+// A cache's client sends it at once, because its SET NX has failed.
+func (l *lock) renewsOpenAttempt(w *wait, o *op) bool {
+	return l.isOpen(w) && o.at-w.last > prompt && o.at < w.until
 }
 
 // findsFree reports whether a write is known to have met a free lock. h is the latest hold with its token, if any.
@@ -165,7 +171,7 @@ func (l *lock) renew(h *hold, o *op) {
 }
 
 func (l *lock) setExpiry(h *hold, o *op) {
-	if o.until == 0 {
+	if o.until == 0 || !o.condition.allows(h.until, o.until) {
 		return
 	}
 	// Symfony acquires for 300 s and then shortens that, which is no renewal.
