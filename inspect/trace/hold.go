@@ -84,6 +84,8 @@ type hold struct {
 	ifRefused *hold
 	// deletion is that of [lock.recordDeleteElsewhere], until the next read.
 	deletion *ending
+	// miss is the release or renewal that has changed nothing although the hold seems to be stored. See [lock.confirmLoss].
+	miss *op
 
 	// The reasons why it may not be as it was replayed. They are independent of each other.
 	guessed    bool // no command has proven that its attempt succeeded
@@ -189,7 +191,8 @@ func (l *lock) end(h *hold, e ending) {
 
 func (l *lock) expire(h *hold) {
 	l.end(h, ending{state: Expired, ended: h.until})
-	h.doubtful = h.spansGap()
+	h.doubtful = h.spansGap() || h.miss != nil
+	h.miss = nil
 	if !h.doubtful && h.releasedAt == 0 {
 		l.expiries++
 		if l.unique(h.token) {

@@ -41,6 +41,15 @@ func (l *lock) settings() dialect.Settings {
 	return dialect.SettingsOf(l.library.decoded.Library, l.key)
 }
 
+// alwaysRenews reports whether the lock's library renews each hold, with no setting to turn that on.
+func (l *lock) alwaysRenews() bool {
+	if l.library.Renews == 0 {
+		return false
+	}
+	s := l.settings()
+	return s.TTL != "" && s.Renew == ""
+}
+
 // recogniseMember decodes the collection that a script would have written into an empty key, and reports
 // whether it is a known library's lock.
 func (t *table) recogniseMember(a *access) (d dialect.Decoded, known bool) {

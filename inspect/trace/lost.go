@@ -1,6 +1,9 @@
 package trace
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // lossCause is why a hold ended before its expiry without a client's DEL.
 type lossCause uint8
@@ -55,10 +58,10 @@ func (t *table) flush(o *op) {
 	}
 }
 
-// vanished takes a command that shows a stored hold to be gone. It reports whether that is a loss.
+// showsLoss reports whether it is a loss if a command shows a stored hold to be gone.
 // Between two samples it is far more often a release, and the poller sees restarts and evictions. It also
 // sees whether the other nodes of a Redlock have kept the token.
-func (l *lock) vanished(h *hold, o *op) bool {
+func (l *lock) showsLoss(h *hold, o *op) bool {
 	mayBeReleased := h.spansGap() && (l.input == samples || l.group.releasesUnheld)
 	// A reading can pair the token of one hold with the expiry of the next.
 	onlyRead := h.evidence != acquired && h.evidence != renewed
@@ -67,16 +70,46 @@ func (l *lock) vanished(h *hold, o *op) bool {
 	if uncertain || mayHaveExpired {
 		return false
 	}
-	if mayBeReleased || l.readsQuorum {
+	return !mayBeReleased && !l.readsQuorum
+}
+
+// vanished takes such a command, and reports whether the hold was lost.
+func (l *lock) vanished(h *hold, o *op) bool {
+	if !l.showsLoss(h, o) {
 		return false
 	}
-
-	l.end(h, ending{state: Lost, ended: max(h.start, h.at), cause: unexplained, noticed: o.at})
+	l.end(h, h.lossNoticedBy(o))
 	h.doubtful = h.spansGap()
 	if h.doubtful {
 		h.cause = interrupted
 	}
 	return true
+}
+
+func (h *hold) lossNoticedBy(o *op) ending {
+	return ending{state: Lost, ended: max(h.start, h.at), cause: unexplained, noticed: o.at}
+}
+
+// confirmLoss takes proof that at a time the key stored no hold but those in kept. MONITOR omits the commands that the
+// server rejects, so a script whose DEL is denied looks like one that has found its token gone. Beside samples, such a
+// script therefore shows a loss only with that proof.
+func (l *lock) confirmLoss(at instant, kept ...*hold) {
+	for _, h := range l.holds {
+		miss := h.miss
+		if miss == nil || !h.stored() || h.expiredBy(at) || slices.Contains(kept, h) {
+			continue
+		}
+		h.miss = nil
+		l.end(h, h.lossNoticedBy(miss))
+		l.late(h, miss)
+	}
+}
+
+// refuteLoss takes a reading that began at a time, and has found a hold.
+func (h *hold) refuteLoss(from instant) {
+	if h.miss != nil && from > h.miss.at {
+		h.miss = nil
+	}
 }
 
 // reportLoss reports a lost hold. a is what its client did at o.

@@ -184,7 +184,7 @@ func TestALongAttemptIsAHoldOnlyIfItGetsAQuorum(t *testing.T) {
 func TestOneNodeWithoutTheTokenShowsNoBugOfARedlock(t *testing.T) {
 	for _, rows := range []string{"500 " + failsA, "10 1 SET k $A NX EX 10; 500 " + failsA} {
 		single := New(Config{})
-		sample(t, single, 1, "0 9 DEL k;"+rows)
+		sample(t, single, 1, "0 9 DEL k;"+rows, read(900, "", 0))
 		got := found(redlockReplay(t, rows))
 		if got != "" || found(single) == "" {
 			t.Errorf("%s: %q, and on a single server %q", rows, got, found(single))

@@ -66,6 +66,10 @@ func (t *table) observe(in Reading) {
 		kept = append(kept, h)
 	}
 
+	for _, h := range kept {
+		h.refuteLoss(from)
+	}
+	l.confirmLoss(to, kept...)
 	l.keepOnly(kept, to)
 	l.checkOutcomes(to)
 }

@@ -66,11 +66,18 @@ func (t *table) apply(o *op) {
 	}
 }
 
+// isScriptNote reports whether a line is one with which script(1) begins or ends its file, in any language.
+func isScriptNote(text string) bool {
+	hasField := func(name string) bool { return strings.Contains(text, " ["+name+`="`) }
+	return strings.HasSuffix(text, "]") && slices.ContainsFunc([]string{"COMMAND", "TERM", "COMMAND_EXIT_CODE"}, hasField)
+}
+
 // isFragment reports whether a line that cannot be parsed seems to be a part of one of MONITOR.
 func isFragment(text string) bool {
 	before, _, bracket := strings.Cut(text, " [")
 	_, stamped := parseNumber(before[max(0, len(before)-len("000001")):])
-	return bracket && stamped || strings.Contains(text, `"`)
+	hasArgument := strings.Contains(text, `"`) && !isScriptNote(text)
+	return bracket && stamped || hasArgument
 }
 
 // nextLine returns the next line, or the start of one that is too long.

@@ -39,6 +39,9 @@ func (l *lock) store(o *op) {
 		if o.script != nil {
 			o.script.recordAcquisition(o.kind)
 		}
+		if !o.member {
+			l.confirmLoss(o.at)
+		}
 		l.promote(l.addAttempt(o), proven, o.member).acquiredBy = o.script
 		l.decideWaits()
 		return
@@ -120,6 +123,7 @@ func (l *lock) prove(o *op) *hold {
 	h.assumed = false
 	h.doubtful = false
 	h.wait = nil
+	h.miss = nil
 	if h != current || h.unverified {
 		l.insert(h, o.member)
 	}
@@ -131,6 +135,7 @@ func (l *lock) prove(o *op) *hold {
 // proveAttempt returns the hold of a wait whose token has turned out to be stored.
 func (l *lock) proveAttempt(w *wait, o *op) *hold {
 	if !o.member && l.unique(w.token) {
+		l.confirmLoss(w.last)
 		if i := slices.IndexFunc(l.holds, (*hold).stored); i >= 0 && o.kind >= opRenew {
 			l.vanished(l.holds[i], o)
 		} else {
