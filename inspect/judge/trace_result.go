@@ -112,6 +112,30 @@ func (l *Lock) WithTracedRenewal(at time.Time) *Lock {
 	return &out
 }
 
+// onlyFails reports whether clients have tried to acquire the lock, and none was seen to succeed.
+func (h *TraceResult) onlyFails() bool { return h.Acquisitions == 0 && h.FailedAttempts > 0 }
+
+// doubtData makes a possible lock of a key that has the flag Data. The slice that l shares with the original is replaced.
+func (l *Lock) doubtData() {
+	l.Flags = slices.Clone(l.Flags)
+	l.Flags[slices.Index(l.Flags, Data)] = Perhaps
+}
+
+// WithUseOverName follows [Lock.WithTraceResult] if the clients try random tokens, and never read the key. One that
+// refuses them and stores such a token is then a possible lock, even under a name of data. It raises no alarm, since
+// a key that is written once can look the same.
+func (l *Lock) WithUseOverName() *Lock {
+	if !l.Has(Data) || l.TraceResult == nil || !l.TraceResult.onlyFails() {
+		return l
+	}
+	if l.ValueKind() != dialect.RandomValue || l.StoresRecord() {
+		return l
+	}
+	out := *l
+	out.doubtData()
+	return &out
+}
+
 // WithTraceResult returns a copy of the lock with the result of samples, which must be of the
 // present hold. Certain waiters count as the lock's, unless its library records its own.
 // A key that looks like data becomes a possible lock if clients only fail to acquire it.
@@ -138,10 +162,8 @@ func (l *Lock) WithTraceResult(h TraceResult) *Lock {
 	if isRefused && mayBeConfirmed {
 		out.confirm(h.At)
 	}
-	onlyFails := h.Acquisitions == 0 && h.FailedAttempts > 0
-	if l.Has(Data) && onlyFails && !dialect.NamedLikeData(l.ID.Key) {
-		out.Flags = slices.Clone(l.Flags)
-		out.Flags[slices.Index(l.Flags, Data)] = Perhaps
+	if l.Has(Data) && h.onlyFails() && !dialect.NamedLikeData(l.ID.Key) {
+		out.doubtData()
 	}
 
 	out.TraceResult = &h

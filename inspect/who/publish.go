@@ -29,6 +29,7 @@ func newLock(t trace.Lock, offset time.Duration, describe func(addr string, seen
 		Wait:            t.Wait,
 		Waited:          t.Waited,
 		unique:          t.Unique,
+		outweighsName:   t.OutweighsName,
 		checksToken:     t.ChecksToken,
 		triedTokens:     t.TriedTokens,
 		TriedPlainValue: t.TriedPlainValue,

@@ -161,12 +161,13 @@ type Lock struct {
 	// Group has the statistics of the lock's group, or is nil.
 	Group *inspect.Group
 
-	server      string            // the address of Node
-	unique      bool              // no other client writes the stored token
-	checksToken bool              // see [trace.Lock.ChecksToken]
-	triedTokens dialect.TokenForm // see [trace.Lock.TriedTokens]
-	continuous  bool              // see [server.isContinuous]
-	takenOver   time.Time         // see [inspect.Traced]
+	server        string            // the address of Node
+	unique        bool              // no other client writes the stored token
+	outweighsName bool              // see [trace.Lock.OutweighsName]
+	checksToken   bool              // see [trace.Lock.ChecksToken]
+	triedTokens   dialect.TokenForm // see [trace.Lock.TriedTokens]
+	continuous    bool              // see [server.isContinuous]
+	takenOver     time.Time         // see [inspect.Traced]
 }
 
 // Running returns the hold that has not ended, if one is known.

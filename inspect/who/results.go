@@ -85,7 +85,7 @@ func (r *Results) AddTo(s inspect.Snapshot) inspect.Snapshot {
 	for i, l := range s.Locks {
 		if x := r.locks[l.ID.Key]; x != nil {
 			if h, ok := x.traceResult(l, s.At); ok {
-				s.Locks[i] = x.withRenewal(l, h).WithTraceResult(h)
+				s.Locks[i] = x.withResult(l, h)
 			}
 			s.Locks[i] = s.Locks[i].WithTriedTokens(x.triedTokens)
 			if x.checksToken {
@@ -104,7 +104,16 @@ func (l Lock) withSamples() *inspect.Lock {
 	if !applies {
 		return l.State
 	}
-	return x.withRenewal(l.State, h).WithTraceResult(h)
+	return x.withResult(l.State, h)
+}
+
+// withResult adds the part of the result that applies to the lock's present hold.
+func (x *result) withResult(l *inspect.Lock, h inspect.TraceResult) *inspect.Lock {
+	l = x.withRenewal(l, h).WithTraceResult(h)
+	if x.outweighsName {
+		return l.WithUseOverName()
+	}
+	return l
 }
 
 // withRenewal adds the renewal by which the trace has named the lock's present holder, if there is one.
