@@ -38,6 +38,8 @@ type Assessment struct {
 	OutlastsSimilar bool
 	// ReleasedLate says that a trace has recently seen a client release a hold that another client had deleted.
 	ReleasedLate bool
+	// JustReleased says that a hold was seen to be released within the last minute, which a leader's rarely is.
+	JustReleased bool
 	// ExpiredWanted says that a trace has recently seen a hold expire while clients kept trying to acquire the lock,
 	// whose holds are otherwise released. It makes the lock a suspect, and never raises an alarm.
 	ExpiredWanted bool
@@ -150,6 +152,7 @@ func (l *Lock) Assess(g *Group, now time.Time) Assessment {
 		a.Usual = holds.Usual{Released: a.Usual.Released, Expired: a.Usual.Expired}
 	}
 	a.ReleasedLate = l.releasedLate(now)
+	a.JustReleased = l.wasJustReleased(now)
 	a.ExpiredWanted = l.expiredWanted(a.Usual, now)
 	a.TakenOver = l.wasTakenOver(a.Usual, now)
 	if !a.TakenOver { // all clients have waited then, and a trace cannot tell which of them won
@@ -245,7 +248,7 @@ func (l *Lock) conclude(a *Assessment, now time.Time) Conclusion {
 	quietTooLong := longestPeriod > 0 && a.Holder.Quiet > holds.MissedAfter(longestPeriod)
 	stopped := a.Holder.Renewal == holds.RenewalStopped && quietTooLong
 	outlastsWhileWanted := a.OutlastsSimilar && keepsWaiting
-	seemsJob := a.Usual.Known || l.queuesJobs() || outlastsWhileWanted
+	seemsJob := a.Usual.Known || a.JustReleased || l.queuesJobs() || outlastsWhileWanted
 	seemsLeader := l.isElection() || a.Holder.Renews() && !seemsJob
 	// A stated leader that was not seen to renew may be frozen, although no renewal is overdue yet.
 	isKeptUp := a.Holder.Renews() || l.Habits.Session || l.isElection()

@@ -84,6 +84,13 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 	return out
 }
 
+// wasJustReleased decides [Assessment.JustReleased].
+func (l *Lock) wasJustReleased(now time.Time) bool {
+	return l.Traced != nil && slices.ContainsFunc(l.Traced.Holds, func(h TracedHold) bool {
+		return h.Ending == holds.Released && now.Sub(h.End) < time.Minute
+	})
+}
+
 // unreleasedShown is for how long a hold that kept clients waiting, and was not released, makes its lock a suspect.
 const unreleasedShown = time.Minute
 

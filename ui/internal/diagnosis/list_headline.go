@@ -100,6 +100,8 @@ func (s *Survey) suspectFacts() text.Safe {
 	case !allCommon && allWanted:
 		return "Clients want " + otherLocks + " and do not get " + words.Verb(len(others), "it", "them") +
 			", and " + cannotSeeHoldersOf(others) + "." + andLeaders
+	case first.Suspicion >= Quiet && some(func(c *Case) bool { return c.JustReleased }):
+		return locks + words.Verb(n, " is", " are") + " held, and " + cannotSeeHoldersOf(s.Suspects) + "."
 	case first.Suspicion >= Quiet:
 		return locks + " stayed held, and " + cannotSeeHoldersOf(s.Suspects) + "."
 	}

@@ -67,3 +67,17 @@ func TestLeadersAndPossibleLocksAreNotPresentedAsTheCause(t *testing.T) {
 		}
 	}
 }
+
+func TestALockThatWasJustReleasedHasNotStayedHeld(t *testing.T) {
+	for _, holder := range []inspect.Liveness{{}, renews} {
+		for _, demand := range []inspect.Demand{unwanted, wanted} {
+			a := assessment{Holder: holder, Demand: demand, JustReleased: true}
+			if demand.Any() {
+				a.Conclusion = inspect.SeemsSuspect
+			}
+			scene := diagnosistest.New()
+			scene.Add("customer:7", a)
+			wantIn(t, string(surveyOf(scene, 15*time.Second).Headline()), "!stayed held", "!leader")
+		}
+	}
+}

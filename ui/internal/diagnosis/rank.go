@@ -81,10 +81,11 @@ func compareSuspects(a, b Case) int {
 
 func (c Case) isListed() bool { return c.Suspicion != NoSuspicion }
 
-// isRenewingLeader reports whether a renewed lock may be a leader's. If other locks of its group are released, it is
-// more likely a running job's.
+// isRenewingLeader reports whether a renewed lock may be a leader's. If it or other locks of its group are released, it
+// is more likely a running job's.
 func (c Case) isRenewingLeader() bool {
-	return c.Suspicion == Renewing && c.Usual.Released == 0 && c.Lock.Stated == nil
+	isReleased := c.Usual.Released > 0 || c.JustReleased
+	return c.Suspicion == Renewing && !isReleased && c.Lock.Stated == nil
 }
 
 // mayBeMeantToStay reports whether a key is listed only for being held long, which may well be intended: the key may be
