@@ -80,6 +80,6 @@ func reservation(q dialect.Queue, now time.Time) Finding {
 	}
 	return Finding{
 		ID: evidence.FindingReserved, Severity: Medium, Text: text,
-		Advice: "If the same waiter stays first, that waiter may be dead. There is nothing to release, and dlock never removes a waiter.",
+		Advice: "If no client gets the lock, the waiters ahead may be dead. There is nothing to release, and dlock never removes a waiter.",
 	}
 }

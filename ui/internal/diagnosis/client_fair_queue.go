@@ -2,9 +2,12 @@ package diagnosis
 
 import (
 	"slices"
+	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
 
@@ -50,13 +53,18 @@ func (s *Survey) ReservedIn(read inspect.Snapshot) (keys []string) {
 	return keys
 }
 
-// AddStalledQueues adds a lock to the suspects if both snapshots show it free, and reserved for the same queued waiter.
+// AddStalledQueues adds a lock to the suspects if both snapshots show it free and reserved, and no waiter has acquired
+// it in between. A queue whose waiters time out in turn moves too, but makes no progress.
 func (s *Survey) AddStalledQueues(first, second inspect.Snapshot) {
 	for _, l := range second.Locks {
 		key := l.ID.Key
 		i := slices.IndexFunc(first.Locks, hasKey(key))
 		isListed := func(c *Case) bool { return c.Lock.ID.Key == key }
-		if i < 0 || !awaitSameWaiter(first.Locks[i], l) || slices.ContainsFunc(s.Problems, isListed) {
+		if i < 0 || slices.ContainsFunc(s.Problems, isListed) {
+			continue
+		}
+		timedOut, isStalled := queueProgress(first.Locks[i], l, latestServerTime(&second))
+		if !isStalled {
 			continue
 		}
 		if !slices.ContainsFunc(s.Locks, hasKey(key)) {
@@ -65,20 +73,56 @@ func (s *Survey) AddStalledQueues(first, second inspect.Snapshot) {
 		c := Of(&second, l)
 		c.Conclusion = inspect.SeemsSuspect
 		c.Suspicion = Unusual
+		c.waitersTimeOut = timedOut > 0
 		s.Suspects = append(slices.DeleteFunc(s.Suspects, isListed), &c)
 	}
 	sortCases(s.Suspects)
 }
 
-// awaitSameWaiter reports whether two reads both show a free lock with the same waiter first in its queue. It also
-// compares the times at which the waiter's queue entry expires, since a thread that has had its turn queues again under
-// the same name, but with a later expiry.
-func awaitSameWaiter(before, after *inspect.Lock) bool {
+// queueProgress compares two reads of a free lock, the second at the time now. The queue is stalled unless a waiter has
+// left its head before its own deadline, as one does that acquires the lock. timedOut counts those that have left.
+func queueProgress(before, after *inspect.Lock, now time.Time) (timedOut int, isStalled bool) {
 	if reservationOf(before) == nil || reservationOf(after) == nil {
-		return false
+		return 0, false
 	}
-	a, b := before.WaiterList[0], after.WaiterList[0]
-	return a.Token == b.Token && a.Until.Equal(b.Until)
+	// A thread that has had its turn queues again under the same name, but with a later deadline.
+	head := after.WaiterList[0]
+	isHead := func(w dialect.Waiter) bool { return w.Token == head.Token && w.Until.Equal(head.Until) }
+	for _, w := range before.WaiterList {
+		if isHead(w) {
+			break
+		}
+		if w.Until.IsZero() || w.Until.After(now) {
+			return 0, false
+		}
+		timedOut++
+	}
+	return timedOut, true
+}
+
+// latestServerTime is the time by which a snapshot's queues were read. Deadlines are by the waiters' clocks, to which a
+// server's is likely nearer than this machine's.
+func latestServerTime(s *inspect.Snapshot) time.Time {
+	const queueReadTime = 500 * time.Millisecond // the queues are read after the locks
+	var offsets []time.Duration
+	for _, n := range s.Target.Nodes {
+		if n.ClockOffset.Known {
+			offsets = append(offsets, n.ClockOffset.Value)
+		}
+	}
+	if len(offsets) == 0 {
+		return s.At.Add(queueReadTime)
+	}
+	return s.At.Add(slices.Max(offsets) + queueReadTime)
+}
+
+// stalledQueues follows the number of locks in the headline, if all suspects are reserved.
+func (s *Survey) stalledQueues() text.Safe {
+	reserved := words.Verb(len(s.Suspects), " is", " are") + " not held, but reserved for "
+	if slices.ContainsFunc(s.Suspects, func(c *Case) bool { return c.waitersTimeOut }) {
+		return reserved + "waiters that time out in turn. No acquisition was seen."
+	}
+	return reserved + "a waiter that does not take its turn."
 }
 
 func (c Case) hasReservation() bool { return reservationOf(c.Lock) != nil }

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/who"
+	"dlock/lockcore/testdata/seedtest"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 )
 
@@ -55,15 +57,52 @@ func TestAFairLockIsReservedOnlyIfATraceHasSeenNoHolder(t *testing.T) {
 	}
 }
 
-func TestAFairLockIsASuspectOnlyIfItsQueueDoesNotMove(t *testing.T) {
-	readWith := func(first ...dialect.Waiter) inspect.Snapshot {
-		l := &inspect.Lock{ID: inspect.ID{Key: "settle"}, State: inspect.Expired, WaiterList: first}
-		if len(first) > 0 {
-			l.Waiters = evidence.Known(4)
-			l.Findings = []inspect.Finding{{ID: evidence.FindingReserved, Text: "Only web-1 can acquire it."}}
-		}
-		return inspect.Snapshot{At: now, Locks: []*inspect.Lock{l}}
+// readWith is a read of a free fair lock with these waiters.
+func readWith(queue ...dialect.Waiter) inspect.Snapshot {
+	l := &inspect.Lock{ID: inspect.ID{Key: "settle"}, State: inspect.Expired, WaiterList: queue}
+	if len(queue) > 0 {
+		l.Waiters = evidence.Known(4)
+		l.Findings = []inspect.Finding{{ID: evidence.FindingReserved, Text: "Only web-1 can acquire it."}}
 	}
+	return inspect.Snapshot{At: now, Locks: []*inspect.Lock{l}}
+}
+
+func TestOnlyAnAcquisitionIsProgressInAFairQueue(t *testing.T) {
+	random := rand.New(rand.NewPCG(seedtest.Seed(t), 0))
+	for range 200 {
+		offset := time.Duration(random.IntN(121)-60) * time.Second
+		turn := time.Duration(100+random.IntN(3000)) * time.Millisecond
+		firstRead := now.Add(offset - time.Second) // by the server's clock
+		var queue []dialect.Waiter
+		timedOut := 0
+		for n := range 40 {
+			until := firstRead.Add(time.Duration(n+1) * turn)
+			queue = append(queue, dialect.Waiter{Token: fmt.Sprint("web-", n), Until: until})
+			if !until.After(now.Add(offset)) {
+				timedOut++
+			}
+		}
+		acquired := 10 * random.IntN(2)
+		second := readWith(queue[timedOut+acquired:]...)
+		second.Target.Nodes = []inspect.NodeStatus{{ClockOffset: evidence.Known(offset)}}
+
+		s := surveyOf(diagnosistest.New(), 14*time.Second)
+		s.AddStalledQueues(readWith(queue...), second)
+		switch {
+		case acquired > 0:
+			wantIn(t, string(s.Headline()), "No lock was found")
+		case timedOut > 0:
+			wantIn(t, string(s.Headline()), "1 lock is not held", "time out in turn", "No acquisition was seen")
+		default:
+			wantIn(t, string(s.Headline()), "1 lock is not held", "does not take its turn")
+		}
+		if s.Count() > 0 {
+			t.Error("a queue raises an alarm")
+		}
+	}
+}
+
+func TestAFairLockIsASuspectOnlyIfItsQueueDoesNotMove(t *testing.T) {
 	waiter := dialect.Waiter{Token: "web-1", Until: now.Add(time.Hour)}
 	for name, c := range map[string]struct {
 		second inspect.Snapshot

@@ -89,7 +89,7 @@ func (s *Survey) suspectFacts() text.Safe {
 	allWanted := !slices.ContainsFunc(others, func(c *Case) bool { return !c.Demand.Any() || c.mayBeOnlyObserved() })
 	switch {
 	case !some(func(c *Case) bool { return !c.hasReservation() }):
-		return locks + words.Verb(n, " is", " are") + " not held, but reserved for a waiter that does not take its turn."
+		return locks + s.stalledQueues()
 	case first.mayOverlap(), first.losesHolds(), first.skipped.isSuspect(), first.hasReservation():
 		return otherLocks + words.Verb(len(others), " needs", " need") + " a closer look." + andLeaders
 	case allQuiet && some(func(c *Case) bool { return c.Lock.Isolated() }):

@@ -49,7 +49,7 @@ func (q *fairQueueSearch) found() []string {
 	return slices.Sorted(maps.Keys(q.locks))
 }
 
-// addTo gives the survey the locks whose queues do not move. Only a reserved one costs the pause and a second read.
+// addTo gives the survey the locks that no waiter acquires. Only a reserved one costs the pause and a second read.
 func (q *fairQueueSearch) addTo(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *diagnosis.Survey) {
 	if s.Stalled {
 		return
