@@ -10,7 +10,7 @@ import (
 
 // Before Redis 7.2, a script that stores a short string may reuse the object of an earlier script's argument, with its
 // idle time. A hold that began a moment ago then looks old. This file keeps such an idle time out of HeldSince and
-// of the alarms. It remains an estimate, and can make the lock a suspect.
+// of the alarms. It remains a probable minimum, and can make the lock a suspect.
 
 const (
 	// maxReusedBytes is the longest value that fits into a cached argument.

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -186,7 +185,10 @@ func (l *Lock) assessHold(a *Assessment, g *Group, v holds.Verdict, now time.Tim
 	a.Holder = l.withClient(v.Holder, holder.Token)
 	a.FreesItself = v.FreesItself
 	a.CountsUp = l.countsUp
-	a.Age.Estimated = cmp.Or(a.Age.Estimated, v.Since)
+	if !a.Age.IsEstimate() && !v.Since.IsZero() {
+		a.Age.Estimated = v.Since
+		a.Age.IsFromIdleTime = false
+	}
 	a.InOldTransaction = l.inOldTransaction()
 	predatesListing := a.InOldTransaction || a.Holder.Idle && dialect.ListedWhileAwaited(l.Kind)
 	if predatesListing {
@@ -225,7 +227,7 @@ func (l *Lock) unseen(a *Assessment) (u Unseen) {
 	}
 	add(UnseenWaiters, a.Demand.Sight == holds.SightNone)
 	add(UnseenHolder, l.State == Held && len(l.Owners) == 0)
-	add(UnseenStart, l.State == Held && a.Age.Earliest.IsZero() && a.Age.Estimated.IsZero())
+	add(UnseenStart, l.State == Held && a.Age.Earliest.IsZero() && !a.Age.IsEstimate())
 	add(UnseenHistory, !a.Usual.Known)
 	add(UnseenNodes, l.Votes.Unreachable > 0)
 	return u

@@ -94,7 +94,7 @@ func (c explainedLock) renewal() text.Safe {
 		return "renewed " + words.Coarse(c.now, c.now.Add(-h.Quiet)) + " ago"
 	case h.Renewal == inspect.RenewalStopped:
 		return "last renewed " + onlyIf(h.Inferred, "about ") + words.Coarse(c.now, c.now.Add(-h.Quiet)) + " ago"
-	case h.Renewal == inspect.RenewalAbsent || !c.Age.Estimated.IsZero() || c.Standing == inspect.Lapsed:
+	case h.Renewal == inspect.RenewalAbsent || c.Age.IsEstimate() || c.Standing == inspect.Lapsed:
 		return "not renewed"
 	}
 	return "no renewal seen"
@@ -289,10 +289,13 @@ func (c explainedLock) laterWaiters() text.Safe {
 // began is the exact start of the hold, or else an estimate from its TTL. It is zero if there is only a lower bound of
 // the age.
 func (c explainedLock) began() time.Time {
-	if c.Age.Exact() {
+	switch {
+	case c.Age.Exact():
 		return c.Age.Latest
+	case c.Age.IsEstimate():
+		return c.Age.Estimated
 	}
-	return c.Age.Estimated
+	return time.Time{}
 }
 
 // tokenFacts has a fact for each token of a split lock.

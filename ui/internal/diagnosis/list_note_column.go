@@ -70,7 +70,7 @@ func (c Case) Note() text.Safe {
 
 // ageNote is the note on a hold that may be older than its stated limit.
 func (c Case) ageNote() text.Safe {
-	if c.Age.Estimated.IsZero() {
+	if !c.Age.IsEstimate() {
 		return noteAgeUnknown
 	}
 	return noteAgeEstimated

@@ -18,13 +18,19 @@ type Age struct {
 	ended      bool
 }
 
-// AgeOf returns the age of a lock's present hold. An estimate never exceeds the upper bound.
+// AgeOf returns the age of a lock's present hold.
 func AgeOf(l *inspect.Lock, now time.Time) Age {
-	a := Age{Age: l.Age(now), now: now, splitSince: SplitSince(l), ended: l.State == inspect.Expired}
+	return shownAge(Age{Age: l.Age(now), now: now, splitSince: SplitSince(l), ended: l.State == inspect.Expired})
+}
+
+// shownAge leaves out what would mislead. An estimate never exceeds the upper bound.
+func shownAge(a Age) Age {
 	const clockError = 5 * time.Second // the bound is by the client's clock
+	// Each retry or renewal resets an idle time, so a short one would make an old lock look new.
+	isShortIdleTime := a.IsFromIdleTime && a.now.Sub(a.Estimated) < time.Minute
+	isRefuted := !a.Earliest.IsZero() && a.Estimated.Before(a.Earliest.Add(-clockError))
 	switch {
-	case a.Earliest.IsZero():
-	case a.Estimated.Before(a.Earliest.Add(-clockError)):
+	case isShortIdleTime, isRefuted:
 		a.Estimated = time.Time{}
 		a.IsFromIdleTime = false
 	case a.Estimated.Before(a.Earliest):
@@ -84,6 +90,10 @@ func (a Age) HeldFor(f Format) text.Safe {
 		return "?"
 	case isUpperBound:
 		return f.atMost() + bound(max(least, age))
+	case a.IsFromIdleTime && f.Live: // the column has no room for both marks and two units
+		return f.atLeast() + text.LargestUnit(age) + "?"
+	case a.IsFromIdleTime:
+		return f.atLeast() + write(age) + "?"
 	case !a.Estimated.IsZero():
 		return "~" + write(age.Truncate(time.Second))
 	case a.Exact():
@@ -97,7 +107,8 @@ func (a Age) Text() text.Safe {
 	since, isUpperBound := a.Shown()
 	switch {
 	case !a.Estimated.IsZero():
-		return "for about " + a.elapsed(a.Estimated) + ", since " + a.clock(a.Estimated) + " (from " + a.basis() + ")"
+		start := onlyIf(a.IsEstimate(), ", since "+a.clock(a.Estimated))
+		return "for " + a.unproven() + start + " (from " + a.basis() + ")"
 	case isUpperBound:
 		most := a.atMost(since)
 		if a.Latest.IsZero() {
@@ -118,7 +129,7 @@ func (a Age) Phrase() text.Safe {
 	case !a.IsKnown():
 		return "age unknown"
 	case !a.Estimated.IsZero():
-		return "held for about " + a.elapsed(a.Estimated) + ", by " + a.basis()
+		return "held for " + a.unproven() + ", by " + a.basis()
 	}
 	return "held " + a.Text()
 }
@@ -130,7 +141,7 @@ func (a Age) Ago() text.Safe {
 	case since.IsZero():
 		return "at an unknown time"
 	case !a.Estimated.IsZero():
-		return "about " + a.elapsed(a.Estimated) + " ago"
+		return a.unproven() + " ago"
 	case isUpperBound:
 		return "at most " + a.atMost(since) + " ago"
 	}
@@ -144,7 +155,7 @@ func (a Age) BeforeRelease(proven Age) text.Safe {
 	seemsLonger := a.exceeds(proven)
 	switch {
 	case proven.IsKnown() && isEstimate:
-		return proven.Phrase() + " (about " + a.elapsed(a.Estimated) + " by " + a.basis() + ")"
+		return proven.Phrase() + " (" + a.unproven() + " by " + a.basis() + ")"
 	case !proven.Latest.IsZero() && seemsLonger:
 		return "probably " + a.Phrase() + " (" + a.elapsed(proven.Latest) + " proven)"
 	case proven.IsKnown() && !seemsLonger:
@@ -167,7 +178,7 @@ func (a Age) exceeds(proven Age) bool {
 func (a Age) ProvenOrEstimated(proven Age) text.Safe {
 	switch {
 	case !a.Estimated.IsZero():
-		return "held for about " + a.elapsed(a.Estimated) + " (estimated from " + a.basis() + ")"
+		return "held for " + a.unproven() + " (" + onlyIf(a.IsEstimate(), "estimated ") + "from " + a.basis() + ")"
 	case proven.IsKnown() && !a.exceeds(proven):
 		return proven.Phrase()
 	case a.IsKnown():
@@ -176,7 +187,15 @@ func (a Age) ProvenOrEstimated(proven Age) text.Safe {
 	return "age not proven" // the table may have one, which could be an earlier holder's
 }
 
-// basis names what the estimate rests on.
+// unproven is the age by a TTL, or by an idle time that the hold may have inherited.
+func (a Age) unproven() text.Safe {
+	if a.IsFromIdleTime {
+		return "probably at least " + a.elapsed(a.Estimated)
+	}
+	return "about " + a.elapsed(a.Estimated)
+}
+
+// basis names what that age rests on.
 func (a Age) basis() text.Safe {
 	if a.IsFromIdleTime {
 		return "its idle time"

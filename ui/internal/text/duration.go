@@ -27,6 +27,18 @@ func Steady(d time.Duration) Safe {
 	return Seconds(d)
 }
 
+// LargestUnit rounds down to one unit, for a lower bound in a narrow cell: 12s, 59m, 3h, 2d.
+func LargestUnit(d time.Duration) Safe {
+	const day = 24 * time.Hour
+	switch {
+	case d >= day:
+		return Count(int(d/day)) + "d"
+	case d >= time.Hour:
+		return Count(int(d/time.Hour)) + "h"
+	}
+	return Steady(d)
+}
+
 // Brief is [Steady] for a measured time in a sentence. It keeps the fractions of a short one: 3.1ms, 1.5s, 12s, 2m.
 func Brief(d time.Duration) Safe {
 	if d < 10*time.Second {

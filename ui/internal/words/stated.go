@@ -49,7 +49,7 @@ func Stated(l *inspect.Lock, now time.Time) text.Safe {
 
 // UncertainAge follows "its age is", for a hold that may be older than its limit.
 func UncertainAge(a inspect.Age) text.Safe {
-	if a.Estimated.IsZero() {
+	if !a.IsEstimate() {
 		return "unknown"
 	}
 	return "only an estimate"

@@ -200,7 +200,7 @@ func TestAnIdleTimeThatAScriptMayHaveLeftRaisesNoAlarm(t *testing.T) {
 		return
 	}
 	harness.WantPrinted(t, check(oddTTL), exit.Incomplete, "may be older than the stated limit: lock:a")
-	harness.WantText(t, s.Run("get", "lock:a"), "(from its idle time)")
+	harness.WantText(t, s.Run("get", "lock:a"), "for probably at least", "(from its idle time)")
 	e := s.Run("release", "lock:a", "--if-overdue", "--max-hold", "lock:*=1h")
 	harness.WantPrinted(t, e, exit.Incomplete, "--if-held-for 1h --watch")
 }
