@@ -130,10 +130,13 @@ func showMinority(s *stage) {
 	s.end("bbbbb", "Bob acquires another lock, %s, on the same three.", s.resource)
 }
 
+// twoVotesRule is what two steps teach, in the same words.
+const twoVotesRule = "Two votes cannot renew a lock, so Alice holds it only until its TTL runs out"
+
 func showNoQuorum(s *stage) {
 	s.settle(2*s.ttl, lockcore.WithWatchdog(true)) // it has to last for two moments
 	s.is("alice", "CANNOT RENEW", "lock held until its TTL expires")
-	s.say("aaaaa", "%s are down.", s.kill(3))
+	s.say("aaaaa", "%s are down. %s.", s.kill(3), twoVotesRule)
 
 	s.do(func() error {
 		_, err := s.bob.locker.TryAcquire(s.ctx, "tour:invoice",
@@ -146,9 +149,9 @@ func showNoQuorum(s *stage) {
 	s.is("bob", "CANNOT ACQUIRE", "tour:invoice is free, but there is no quorum")
 	s.say("aaaaa", "Bob cannot acquire another lock: %d of %d nodes must reply.", s.need, tourNodes)
 
-	s.expire("quorum not reached (2 of 5)")
+	s.expire("the TTL has run out")
 	// Her attempts to renew may keep the two votes alive for one more lease.
-	s.end("?????", "Two votes are too few to renew, so Alice loses the lock.")
+	s.end("?????", "The TTL of her last renewal with a quorum runs out, and Alice loses the lock.")
 }
 
 // replay is a step that runs one of [Failures] at full speed, and shows it at the tour's pace.
@@ -224,9 +227,8 @@ func showQuarantine(s *stage) {
 	s.stillHolds(s.alice) // or the refusal proves nothing
 	s.is("alice", "CANNOT RENEW", "lock held until its TTL expires")
 	s.is("bob", "REJECTED", "quorum not reached")
-	s.end("aaq--", "Bob gets only two votes, since n3 is quarantined, and deletes his keys. "+
-		"Alice's two votes cannot renew her lock, as in step 9. "+
-		"But a quorum granted it, so she holds it until its TTL expires.")
+	s.end("aaq--", "Bob gets only two votes, since n3 is quarantined, and deletes his keys. %s, as in step 9.",
+		twoVotesRule)
 }
 
 func showTwoSteps(s *stage) {

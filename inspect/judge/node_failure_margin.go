@@ -89,9 +89,11 @@ func (m Margin) String() string {
 // bareQuorum finds the locks that have no vote to spare although more nodes are up.
 func bareQuorum(locks []*Lock) (f NodeFinding, found bool) {
 	var m Margin
+	mayStay := false
 	for _, l := range locks {
 		if l.Has(Degraded) {
 			m.Add(l)
+			mayStay = mayStay || l.MayStayDegraded()
 		}
 	}
 	if m.Locks == 0 {
@@ -99,8 +101,10 @@ func bareQuorum(locks []*Lock) (f NodeFinding, found bool) {
 	}
 	f.Finding = Finding{
 		ID: evidence.FindingBareQuorum, Severity: Medium, Text: m.String() + ".",
-		Advice: "Do not restart these nodes while the locks are held. Most libraries do not recreate a key that a node has lost, " +
-			"so let a leader acquire its lock again.",
+		Advice: "Do not restart these nodes while the locks are held.",
+	}
+	if mayStay {
+		f.Advice += " Most libraries do not recreate a key that a node has lost, so let a leader acquire its lock again."
 	}
 	f.Nodes = m.voters()
 	return f, true
@@ -134,6 +138,15 @@ func (l *Lock) restoresCopies() bool {
 	return known && (l.Library == dialect.Dlock || l.Habits.Recreates)
 }
 
+// MayStayDegraded reports whether a vote that the lock lacks may be missing for good: the lock may be a leader's, whose
+// hold does not end, and its library is not known to restore copies. A job's lock regains it with the next hold.
+func (l *Lock) MayStayDegraded() bool {
+	if l.restoresCopies() || l.Stated.IsJob() {
+		return false
+	}
+	return l.Stated.IsLeader() || l.isElection() || l.Renewals > 0 || l.Renewing()
+}
+
 func (c *Case) degradedText() string {
 	l := c.lock
 	voters := l.nodes(func(c *Copy) bool { return c.Answer == AnswerHeld })
@@ -158,8 +171,10 @@ func (c *Case) degradedAdvice() string {
 	}
 	occupied := l.nodes(func(c *Copy) bool { return c.Answer == AnswerOther })
 	switch {
-	case !l.restoresCopies():
+	case l.MayStayDegraded():
 		return advice + " The client library might not recreate lost keys, so let a leader acquire the lock again."
+	case !l.restoresCopies():
+		return advice
 	case len(occupied) > 0:
 		return advice + " The holder cannot get the vote of " + list(occupied) + " until another token there expires or is released."
 	case l.Library == dialect.Dlock:

@@ -45,6 +45,37 @@ func TestMarginIsThatOfTheWeakestLocks(t *testing.T) {
 	}
 }
 
+func TestOnlyALockThatMayBeALeadersGetsAdviceForOne(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		change func(*Lock)
+		want   bool
+	}{
+		"never renewed":   {func(*Lock) {}, false},
+		"renewed":         {func(l *Lock) { l.Renewals = 1 }, true},
+		"a stated leader": {func(l *Lock) { l.Stated = &Statement{Leaders: evidence.Known(1)} }, true},
+		"a stated job": {func(l *Lock) {
+			l.Renewals = 1
+			l.Stated = &Statement{MaxHold: time.Hour}
+		}, false},
+		"restored by its renewals": {func(l *Lock) {
+			l.Renewals = 1
+			l.Library = dialect.Dlock
+			l.Confidence = dialect.Certain
+		}, false},
+	} {
+		l := storedOn("h.hh.")
+		l.Flags = []Flag{Degraded}
+		c.change(l)
+		ofAll, _ := bareQuorum([]*Lock{l})
+		for _, advice := range []string{(&Case{lock: l}).degradedAdvice(), ofAll.Advice} {
+			if strings.Contains(advice, "leader") != c.want || !strings.HasPrefix(advice, "Do not restart") {
+				t.Errorf("%s: %s", name, advice)
+			}
+		}
+	}
+}
+
 func TestHealingIsPromisedOnlyForLibrariesThatHeal(t *testing.T) {
 	t.Parallel()
 	recreates := dialect.Habits{Recreates: true}

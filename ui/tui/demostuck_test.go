@@ -75,7 +75,10 @@ func TestTheCommandsForASecondTerminalCanBePasted(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {100, 24}, {120, 36}, {160, 12}} {
 		s, _ := demoScreen(t, size[0], size[1], demoStuck())
 		s.flagStuck()
-		s.mustShow("$ to use a second terminal")
+		s.mustShow("Only the demo knows that its holder is dead.")
+		if size[0] >= 100 {
+			s.mustShow("$ to use a second terminal")
+		}
 		s.mustNotShow("DLOCK_NODES")
 		s.press("$")
 		if !commands.MatchString(s.view()) {

@@ -112,6 +112,10 @@ func TestWhatToDoIsNeverCut(t *testing.T) {
 	for _, state := range onCallStates {
 		for _, size := range labtest.Sample(3, [][2]int{{60, 16}, {79, 21}, {60, 24}, {80, 24}, {100, 24}, {160, 40}}) {
 			s := onCallScreen(t, state, size[0], size[1], plain)
+			if state == "well" {
+				s.mustNotShow(" action  ")
+				s.press("down")
+			}
 			for range 7 {
 				s.mustShow(" action  ")
 				s.mustNotShow("enter for more")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
@@ -41,8 +42,7 @@ type Writer struct {
 	Run    Run
 
 	asked *Case // the lock that the user has named, or nil
-	// singledOut is set if the user has given a glob, and exactly one matching lock has a problem. That lock gets the
-	// same steps as if the user had named it.
+	// singledOut gets the same steps as if the user had named it. It may be nil; see [Survey.singledOut].
 	singledOut *inspect.Lock
 	// sortedLocks returns the snapshot's locks, sorted by key. It is nil unless [Survey.Writer] has made this writer.
 	sortedLocks func() []*inspect.Lock
@@ -64,11 +64,19 @@ func (s *Survey) Writer(style words.Voice, access cmdline.Access) Writer {
 	}
 }
 
+// singledOut returns the only lock with a problem, if the user's glob has chosen it or it cannot be data. Otherwise the
+// user has to name the key before an answer offers to delete it.
 func (s *Survey) singledOut() *inspect.Lock {
-	if len(s.Globs) == 0 || len(s.Problems) != 1 {
+	if len(s.Problems) != 1 {
 		return nil
 	}
-	return s.Problems[0].Lock
+	l := s.Problems[0].Lock
+	isOnlyProblemOfAll := s.Asked == nil && s.Count() == 1
+	isSurelyLock := l.OnRedis() && l.IsCertainWithoutGlob() && !dialect.NamedLikeData(l.ID.Key)
+	if len(s.Globs) > 0 || isOnlyProblemOfAll && isSurelyLock {
+		return l
+	}
+	return nil
 }
 
 func (w Writer) format() lockdesc.Format {
@@ -94,8 +102,16 @@ func (a Answer) hasRelease() bool {
 	return slices.ContainsFunc(a.Steps, func(s Step) bool { return s.Kind == StepRelease })
 }
 
-// Topic is what a fact is about. Its value is the fact's label.
+// Topic is what a fact is about. JSON has its value, and screens its [Topic.Label].
 type Topic string
+
+// Label is the word before a fact. All screens label waiters alike, while programs rely on the topic's value.
+func (t Topic) Label() string {
+	if t == AboutWaiting {
+		return "waiters"
+	}
+	return string(t)
+}
 
 // The topics.
 const (

@@ -298,7 +298,7 @@ func (c explainedLock) undecided() text.Safe {
 	isUnseen := c.Unseen.Has(inspect.UnseenWaiters) && c.Run.Traced == 0
 	switch {
 	case l.Hot() && l.TraceResult == nil:
-		return "changes holders quickly. Wait times are unknown without MONITOR"
+		return "changes holders quickly" + onlyIf(!l.Waiters.Known, ". Wait times are unknown without MONITOR")
 	case l.State == inspect.Expired && c.lastHoldExpired():
 		return c.expiredVerdict()
 	case l.State == inspect.Expired:

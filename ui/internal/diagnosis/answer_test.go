@@ -317,6 +317,7 @@ func TestTheAnswerAboutOneLock(t *testing.T) {
 			if inList == nil {
 				inList = []string{"dlock why lock:a", "!dlock release"}
 			}
+			addNoExpiryProblem(s, "lock:other") // an only problem would get its own steps
 			wantIn(t, flat(surveyOf(s, 14*time.Second).writer().Explain(*named.Asked).Steps...), inList...)
 		})
 	}

@@ -22,6 +22,16 @@ type Gap struct {
 	Cause text.Safe
 	// Step tells the user how to see what is missing. It may be zero.
 	Step Step
+
+	isOfOtherLocks bool // it cannot change the verdict on a lock that was found
+}
+
+// ofOtherLocks marks gaps that hide only locks other than those of the answer.
+func ofOtherLocks(gaps ...Gap) []Gap {
+	for i := range gaps {
+		gaps[i].isOfOtherLocks = true
+	}
+	return gaps
 }
 
 func (g Gap) isDecisive() bool { return g.Cause != "" }
@@ -36,11 +46,17 @@ func (s *Survey) IsComplete() bool {
 // Gaps lists what was not seen. The gaps that make the answer incomplete come first.
 func (s *Survey) Gaps(w Writer) []Gap {
 	before := []Gap{s.interruption(), s.outage(w), s.exporter()}
-	after := append([]Gap{
-		s.deniedKeys(), s.unscannedKeys(w), s.lateHolds(w), s.retriedDatabases(w), s.otherDatabases(w),
-		s.untracedNodes(), s.unseenNodes(w), s.unreadGuesses(w), s.unlistedLocks(), s.pollers(), s.evictions(),
-		s.limits(),
-	}, s.rowGaps(w)...)
+	databases := s.otherDatabases(w)
+	databases.isOfOtherLocks = s.Asked == nil // a named key may be in another database too
+	after := slices.Concat(
+		[]Gap{s.deniedKeys()},
+		ofOtherLocks(s.unscannedKeys(w), s.lateHolds(w), s.retriedDatabases(w)),
+		[]Gap{databases, s.untracedNodes(), s.unseenNodes(w)},
+		ofOtherLocks(s.unreadGuesses(w)),
+		[]Gap{s.unlistedLocks(), s.pollers(), s.evictions()},
+		ofOtherLocks(s.limits()),
+		ofOtherLocks(s.rowGaps(w)...),
+	)
 	waiters := s.withForcedTrace(w, s.waiters(), slices.Concat(before, after))
 
 	if s.Pair != nil && s.Pair.IsOptional {
@@ -66,6 +82,14 @@ func (s *Survey) Gaps(w Writer) []Gap {
 		}
 	}
 	return slices.Concat(decisive, s.doubtfulQuorum(), others)
+}
+
+// GapsForText is [Survey.Gaps] for a person. Under a lock's problem it omits those that concern only other locks and
+// leave the answer complete, since they would distract from the next step.
+func (s *Survey) GapsForText(w Writer) []Gap {
+	return slices.DeleteFunc(s.Gaps(w), func(g Gap) bool {
+		return len(s.Problems) > 0 && g.isOfOtherLocks && !g.isDecisive()
+	})
 }
 
 // canFindMoreLocks reports whether some gap may hide the stuck lock, and has a command that would look for the lock in
@@ -109,9 +133,9 @@ func (s *Survey) outage(w Writer) Gap {
 		if s.HasOnePoll() {
 			polled = "poll"
 		}
-		return Gap{"anything after the first " + polled + ", when " + serverStopped, serverStopped, doctor}
+		return Gap{What: "anything after the first " + polled + ", when " + serverStopped, Cause: serverStopped, Step: doctor}
 	case s.NodeTrouble:
-		return Gap{s.unreadNodes(), "a node could not be read", doctor}
+		return Gap{What: s.unreadNodes(), Cause: "a node could not be read", Step: doctor}
 	case s.Unpolled >= time.Second:
 		return Gap{What: "what happened during " + text.Brief(s.Unpolled) + " without replies"}
 	}
@@ -204,7 +228,7 @@ func (s *Survey) deniedKeys() Gap {
 		return earlier
 	}
 	repeat := Step{Advice: "Repeat this as a user that may read the denied keys."}
-	return Gap{what, "this user may not read all locks", repeat}
+	return Gap{What: what, Cause: "this user may not read all locks", Step: repeat}
 }
 
 // unscannedKeys is the gap about the keys that the scan has not reached. It is zero if the user has named a key, which
@@ -217,8 +241,11 @@ func (s *Survey) unscannedKeys(w Writer) Gap {
 	case s.Asked != nil:
 		return Gap{}
 	case scan.Cut:
-		narrow := Step{Advice: "Repeat this with a narrower glob."}
-		return Gap{"the locks after the first " + text.Count(scan.Keys), "there are more locks than it reads", narrow}
+		return Gap{
+			What:  "the locks after the first " + text.Count(scan.Keys),
+			Cause: "there are more locks than it reads",
+			Step:  Step{Advice: "Repeat this with a narrower glob."},
+		}
 	case s.isScanned():
 		return Gap{What: words.NotPolled(scan)}
 	}

@@ -18,11 +18,16 @@ func (c Case) IsOnlyDegraded() bool {
 	return c.Copies == inspect.CopiesDegraded && c.Class() != Problem
 }
 
-// DegradedAdvice is the advice for degraded locks; locks is their number. A lock regains its missing votes only when it
-// is acquired again. That happens by itself for a job's lock, but a leader keeps its hold, so the advice mentions
-// leaders.
-func DegradedAdvice(locks int) text.Safe {
-	return "Do not restart any node that stores " + words.Verb(locks, "it", "them") + ". Let a leader acquire its lock again."
+// DegradedAdvice is the advice for degraded locks; locks is their number. mayStay says that
+// [inspect.Lock.MayStayDegraded] holds for any of them.
+func DegradedAdvice(locks int, mayStay bool) text.Safe {
+	return "Do not restart any node that stores " + words.Verb(locks, "it", "them") + "." +
+		onlyIf(mayStay, " Let a leader acquire its lock again.")
+}
+
+// DegradedAdviceFor is [DegradedAdvice] for the locks of some cases.
+func DegradedAdviceFor(cases []*Case) text.Safe {
+	return DegradedAdvice(len(cases), slices.ContainsFunc(cases, func(c *Case) bool { return c.Lock.MayStayDegraded() }))
 }
 
 // SharedDegraded returns the degraded locks that the answer sums up in one verdict, or nil if there are so few that

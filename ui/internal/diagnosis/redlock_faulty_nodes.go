@@ -127,5 +127,5 @@ func (s *Survey) degradedLocks(v words.Voice) text.Safe {
 	if len(s.Degraded) == 0 || isAboutOneLock {
 		return ""
 	}
-	return DegradedSentence(s.Degraded, v) + " " + DegradedAdvice(len(s.Degraded))
+	return DegradedSentence(s.Degraded, v) + " " + DegradedAdviceFor(s.Degraded)
 }

@@ -48,8 +48,9 @@ func TestTheReleaseOfASplitIsDescribedOnlyWhereItIsPrinted(t *testing.T) {
 	l.Copies[1].Node = "n2"
 	l.Copies[1].Token = "worker-b"
 
+	addNoExpiryProblem(s, "lock:other") // an only problem would get its own steps
 	all := surveyOf(s, 14*time.Second)
-	wantIn(t, flat(all.writer().Explain(*all.Problems[0]).Steps...), checkSplitHolders, "dlock why lock:a", "!release")
 	one := surveyOf(s, 14*time.Second, asking("lock:a"))
+	wantIn(t, flat(all.writer().Explain(*one.Asked).Steps...), checkSplitHolders, "dlock why lock:a", "!release")
 	wantIn(t, flat(one.writer().Explain(*one.Asked).Steps...), "The release shows", "dlock release lock:a")
 }

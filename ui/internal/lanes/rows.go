@@ -54,7 +54,7 @@ func (c *Chart) waitTone() Tone {
 
 // waitRow marks the time in which clients waited, with their number where it changes.
 func (c *Chart) waitRow(w window) *row {
-	r := labelledRow(w, "waiting", c.waitTone())
+	r := labelledRow(w, "waiters", c.waitTone())
 	counts := make([]int, w.cells)
 	counted := false
 	for n, wait := range slices.Concat(c.Waits, c.Queue) {
@@ -71,7 +71,7 @@ func (c *Chart) waitRow(w window) *row {
 		}
 	}
 	if !counted {
-		r.label = "waiting?"
+		r.label = "waiters?"
 	}
 	r.writeCounts(counts)
 	return r

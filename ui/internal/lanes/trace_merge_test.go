@@ -160,7 +160,7 @@ func TestLikelyWaitersShowFromTheAlarm(t *testing.T) {
 	s, l := polled(1, "a", event(55, inspect.Taken, "a", 0), event(30, inspect.AlarmRaised, "a", inspect.CauseBlocking|inspect.CauseUnconfirmed))
 	l.Findings = []inspect.Finding{{ID: evidence.FindingLikelyWaiters}}
 	got := joined(FromSnapshot(s, l, ago(60), now).Draw(Options{Width: 73}).Lines())
-	if n := strings.Count(got, "·"); n != 31 || !strings.Contains(got, "waiting?") {
+	if n := strings.Count(got, "·"); n != 31 || !strings.Contains(got, "waiters?") {
 		t.Errorf("%d cells of waiters in\n%s", n, got)
 	}
 }

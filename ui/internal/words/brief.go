@@ -22,6 +22,8 @@ type Brief struct {
 	LacksOnlyWaiters bool
 	// SaysNoAlarm says that its head is [NoAlarm]: no problem is known, but none is ruled out.
 	SaysNoAlarm bool
+	// IsHealthy says that a deployment has no warning, and no gap but unknown waiters. Its brief then has no action.
+	IsHealthy bool
 }
 
 // Briefing is what a brief depends on besides its lock or deployment.

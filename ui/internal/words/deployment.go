@@ -68,6 +68,7 @@ type candidate struct {
 	note        Fact
 	traces      bool // a trace could tell more
 	offersTrace bool // its advice says so already
+	isRoutine   bool // most healthy deployments have it
 }
 
 func advising(h headline, head Fact, do text.Safe, note Fact) candidate {
@@ -87,12 +88,13 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 	all := slices.Concat(b.nodeCandidates(c, lost), b.leaderCandidates(), b.lockCandidates(c),
 		b.gapCandidates(c), b.memberCandidates())
 	noProblems := Fact{Label: "NO PROBLEMS", Text: Plural(c.Held, "lock is", "locks are") + " in use"}
-	all = append(all, advising(headClear, noProblems, b.adviceWhenClear(), Fact{}))
+	all = append(all, candidate{headline: headClear, Brief: Brief{Head: noProblems}, isRoutine: true})
 	slices.SortStableFunc(all, func(x, y candidate) int { return cmp.Compare(x.headline, y.headline) })
 
 	worst := all[0]
 	r := worst.Brief
 	r.SaysNoAlarm = worst.headline == headUnseen
+	r.IsHealthy = !slices.ContainsFunc(all, func(one candidate) bool { return !one.isRoutine })
 	r.Level = cmp.Or(levels[worst.headline], LevelWarning)
 	r.Do.Label = "action"
 	r.Do.Kind = FactAction
@@ -105,7 +107,8 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 	if c.Awaited != nil && worst.headline <= headNodesDown { // an outage keeps them waiting
 		r.Facts = append(r.Facts, b.longestQueue(c))
 	}
-	if worst.headline > headNodesDown { // the others say how the nodes stand
+	repeatsHeader := r.IsHealthy && c.hasFullMargin(b.Snapshot)
+	if worst.headline > headNodesDown && !repeatsHeader { // the others say how the nodes stand
 		r.Facts = append(r.Facts, Fact{Label: "nodes", Kind: FactNodes, Text: c.Margin(b.Snapshot)})
 	}
 	// Beside a node that is down, a lock that never was renewed would read as its victim.
@@ -121,23 +124,16 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 
 	isCalm := r.Level == LevelUnknown
 	switch {
+	case r.IsHealthy:
+		r.Do.Text = ""
 	case !b.Samples || !b.Snapshot.Target.OnRedis() || worst.offersTrace:
-	case worst.LacksOnlyWaiters, worst.headline == headClear:
+	case worst.LacksOnlyWaiters:
 		r.Do.Text = traceOffer
 		r.Do.Short = ""
 	case worst.traces || isCalm && c.HiddenWaiters() != "":
 		r.Facts = append(r.Facts, Fact{Label: "hint", Kind: FactAction, Text: traceOffer})
 	}
 	return r
-}
-
-// adviceWhenClear is that for unknown waiters on Redis. A poll that finds no such lock may merely have come between two
-// holds, and the action must not change with each of them.
-func (b Briefing) adviceWhenClear() text.Safe {
-	if b.Snapshot.Target.OnRedis() {
-		return hangAdvice
-	}
-	return "No action needed. Press " + b.choose("↓", "j") + " to view a lock's details."
 }
 
 func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
@@ -248,7 +244,7 @@ func (b Briefing) gapCandidates(c Census) (all []candidate) {
 
 	if hidden := c.HiddenWaiters(); hidden != "" {
 		unseen := advising(headUnseen, noAlarmBut(hidden), hangAdvice, note(hidden))
-		unseen.traces = true
+		unseen.isRoutine = true
 		unseen.LacksOnlyWaiters = true
 		all = append(all, unseen)
 	}
@@ -256,6 +252,7 @@ func (b Briefing) gapCandidates(c Census) (all []candidate) {
 		message := "waiters unknown for " + PossibleLocks(n)
 		uncertain := advising(headUnseen, noAlarmBut(message), hangAdvice, Fact{})
 		uncertain.traces = true
+		uncertain.isRoutine = true
 		all = append(all, uncertain)
 	}
 	if missed != "" && missesOnlyShortHolds {

@@ -144,7 +144,7 @@ func TestAPossibleLockGetsNoAllClear(t *testing.T) {
 		l.Flags = []inspect.Flag{flag}
 		var c Census
 		c.AddHints(l, 1)
-		if r := b.OfAll(c, Loss{}); string(r.Head.Label) != want || strings.HasPrefix(string(hintOf(r)), "Press o") != (flag == inspect.Perhaps) {
+		if r := b.OfAll(c, Loss{}); string(r.Head.Label) != want || strings.Contains(string(r.Head.Text), "unknown") != (flag == inspect.Perhaps) {
 			t.Errorf("%s: %v", flag, r)
 		}
 	}
@@ -161,8 +161,8 @@ func TestTheSummaryOfADatabaseRefersToWhyForLockTables(t *testing.T) {
 	}
 }
 
-func TestTheActionStaysWhileShortLocksComeAndGo(t *testing.T) {
-	for offersTrace, want := range map[bool]string{false: string(hangAdvice), true: string(traceOffer)} {
+func TestNoActionAppearsWhileShortLocksComeAndGo(t *testing.T) {
+	for _, offersTrace := range []bool{false, true} {
 		l, b := heldOnOneServer()
 		b.Samples = offersTrace
 		b.Snapshot.Scan.Passes = 1
@@ -172,8 +172,8 @@ func TestTheActionStaysWhileShortLocksComeAndGo(t *testing.T) {
 			c := Census{Locks: locks}
 			c.AddHints(l, 1)
 			got := b.OfAll(c, Loss{}).Do.Text
-			if string(got) != want {
-				t.Errorf("with %d held: %q, want %q", locks, got, want)
+			if got != "" {
+				t.Errorf("with %d held: %q", locks, got)
 			}
 		}
 	}

@@ -72,6 +72,19 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 	}
 }
 
+// hasFullMargin reports whether all Redis nodes are up and vote, and nothing reduces the failures that they tolerate.
+func (c Census) hasFullMargin(s *inspect.Snapshot) bool {
+	t := s.Target
+	n := len(t.Nodes)
+	if !t.OnRedis() || t.Up() < n {
+		return false
+	}
+	if n == 1 || t.Topology == inspect.Cluster {
+		return true
+	}
+	return s.Voting() == n && n > t.Quorum && c.exception(s) == "" && c.withoutQuorum == 0
+}
+
 // forDlockClients qualifies a margin that leaves out quarantined nodes, which other clients still use.
 func forDlockClients(s *inspect.Snapshot) text.Safe {
 	quarantined := nodeFinding(s, evidence.FindingQuarantine) != nil || nodeFinding(s, evidence.FindingForgot) != nil

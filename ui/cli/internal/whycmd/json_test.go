@@ -33,7 +33,7 @@ func TestJSONHasTheEvidenceAsTextAndAsFigures(t *testing.T) {
 
 	shown := strings.Join(strings.Fields(screen(s)), " ")
 	for _, fact := range v.Evidence {
-		if !strings.Contains(shown, string(fact.Topic)+" "+string(fact.Text)) {
+		if !strings.Contains(shown, fact.Topic.Label()+" "+string(fact.Text)) {
 			t.Errorf("%+v is not in: %s", fact, shown)
 		}
 	}

@@ -103,7 +103,7 @@ func sharedVerdict(w diagnosis.Writer, degraded []*diagnosis.Case) jsonVerdict {
 		Status:    first.Status.String(),
 		Problem:   true,
 		Text:      string(diagnosis.DegradedSentence(degraded, w.Voice)),
-		jsonSteps: newSteps(diagnosis.Step{Advice: diagnosis.DegradedAdvice(len(degraded))}),
+		jsonSteps: newSteps(diagnosis.Step{Advice: diagnosis.DegradedAdviceFor(degraded)}),
 	}
 }
 

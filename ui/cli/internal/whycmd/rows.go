@@ -97,7 +97,7 @@ func (p printer) table() {
 		p.headline(answer.Sentence, output.Bold)
 		p.page.Line("")
 		for _, f := range answer.Evidence {
-			p.page.Prose(string(f.Topic), f.Text, output.Plain)
+			p.page.Prose(f.Topic.Label(), f.Text, output.Plain)
 		}
 		p.page.Line("")
 		p.step(answer.Steps[0])

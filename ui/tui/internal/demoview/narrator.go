@@ -130,7 +130,7 @@ func (v *View) Lanes(
 
 	o.Width -= len(" w4")*named + len("  +10")
 	p := lanes.Strips(nodes, charts, o)
-	p.Axis = lanes.Line{{Text: text.Fit(p.Axis.Text(), o.Width) + "  waiting"}}
+	p.Axis = lanes.Line{{Text: text.Fit(p.Axis.Text(), o.Width) + "  waiters"}}
 	for i, workers := range waiting {
 		p.Rows[i].Line = withWaiters(p.Rows[i].Line, o.Width+1, workers, named)
 	}

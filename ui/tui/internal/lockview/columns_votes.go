@@ -1,6 +1,8 @@
 package lockview
 
 import (
+	"slices"
+
 	"dlock/inspect"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lockdesc"
@@ -48,17 +50,24 @@ func drawVotes(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
 	column.Add(ln, func(node int) (draw.Style, text.Safe) { return voteOf(sc, l, node, styles.Dots) })
 	if column.Named {
 		count := voteCount(l, column.Need)
+		if l.Votes.Agree == l.Votes.Of {
+			styles.Count = sc.Dim // only a count that lacks votes should catch the eye
+		}
 		ln.To(end-text.Width(count)).Add(styles.Count, count)
 	}
 }
 
 // voteCount returns a text such as "has 2" for a lock that 2 nodes vote for. It is drawn below "NEED 3" in the column's
-// title, where 3 is need. The text is "" if all nodes vote for the hold, or if no hold is known.
+// title, where 3 is need. The text is "" if no hold is known, or if a node that is up may store it unseen.
 func voteCount(l *inspect.Lock, need int) text.Safe {
 	votes := lockdesc.VotesOf(l)
-	hasNoKnownHold := votes.Agree == 0 || lacksQuorum(l) && l.HeldSince.IsZero()
+	isAttempt := lockdesc.HoldersOf(l).First().Role == lockdesc.Attempt
+	hasNoKnownHold := votes.Agree == 0 || isAttempt || lacksQuorum(l) && l.HeldSince.IsZero()
+	isUnread := func(c inspect.Copy) bool {
+		return c.Answer == inspect.AnswerPending || c.Answer == inspect.AnswerDenied
+	}
 	switch {
-	case l.State == inspect.Expired, hasNoKnownHold, votes.Agree == votes.Of:
+	case l.State == inspect.Expired, hasNoKnownHold, slices.ContainsFunc(l.Copies, isUnread):
 		return ""
 	case votes.Need != need: // this lock's quorum differs from the one in the column's title
 		return votes.Cell()

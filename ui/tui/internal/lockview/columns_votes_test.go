@@ -154,3 +154,28 @@ func TestTheCountOfALostQuorumIsAnAlarmWith16Colours(t *testing.T) {
 		t.Errorf("%q lacks %q", got, want)
 	}
 }
+
+func TestOnlyAKnownHoldHasACountAndAFullOneIsFaint(t *testing.T) {
+	sc := themedContext(t, "default", draw.Depth256)
+	attempt := votedLock("hhuuu", inspect.Unknown)
+	attempt.HeldSince = time.Time{}
+	for name, c := range map[string]struct {
+		lock  *inspect.Lock
+		style draw.Style
+		want  text.Safe
+	}{
+		"healthy":        {votedLock("hhhhh", inspect.Held), sc.Dim, "has 5"},
+		"a node is down": {votedLock("hhhhu", inspect.Held), sc.Plain, "has 4"},
+		"degraded":       {votedLock("hhhff", inspect.Held, inspect.Degraded), sc.Look, "has 3"},
+		"an unread vote": {lock: votedLock("hhhhd", inspect.Held)},
+		"free":           {lock: votedLock("fffff", inspect.Expired)},
+		"an attempt":     {lock: attempt},
+	} {
+		got := draw.NewLine(30)
+		drawVotes(sc, got, c.lock, 30)
+		count := draw.NewLine(text.Width(c.want)).Add(c.style, c.want).String()
+		if !strings.Contains(got.String(), count) || strings.Contains(got.String(), "has") != (c.want != "") {
+			t.Errorf("%s: %q, want %q", name, got, count)
+		}
+	}
+}

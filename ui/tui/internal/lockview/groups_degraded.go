@@ -29,6 +29,7 @@ func (f *folder) degradedRow(o *Arrangement) *GroupRow {
 			continue
 		}
 		count++
+		row.mayStayDegraded = row.mayStayDegraded || o.Snap.Locks[i].MayStayDegraded()
 		if row.first == nil {
 			row.first = o.Snap.Locks[i]
 			row.Pattern = m.group.pattern
@@ -69,6 +70,7 @@ func degradedPanel(sc *screen.Context, g *GroupRow) infoPanel {
 	chip, _ := g.badge(sc)
 	status := g.problem.Value
 	locks := words.Plural(g.held, "lock is ", "locks are ")
+	advice := diagnosis.DegradedAdvice(g.held, g.mayStayDegraded || g.first.MayStayDegraded())
 	return infoPanel{
 		title:   words.Prose(g.Pattern),
 		remark:  groupKeys(sc, g),
@@ -77,7 +79,7 @@ func degradedPanel(sc *screen.Context, g *GroupRow) infoPanel {
 		brief: words.Brief{
 			Head:  words.Fact{Label: words.StatusWord(status), Text: locks + words.StatusMeaning(status.Name)},
 			Facts: []words.Fact{{Label: "votes", Text: "each loses its quorum if one of its nodes fails"}},
-			Do:    words.Fact{Kind: words.FactAction, Label: "action", Text: diagnosis.DegradedAdvice(g.held)},
+			Do:    words.Fact{Kind: words.FactAction, Label: "action", Text: advice},
 		},
 	}
 }

@@ -87,7 +87,7 @@ func (p *infoPanel) heldBy(sc *screen.Context, l *inspect.Lock) text.Safe {
 // waitingFact describes a lock's waiters. Its text is "" if nothing is known of them.
 func (p *infoPanel) waitingFact(sc *screen.Context, l *inspect.Lock) words.Fact {
 	const named = 2
-	f := words.Fact{Label: "waiting"}
+	f := words.Fact{Label: "waiters"}
 	waiters := tracedWaiters(sc, l)
 	others := l.Waiters.Value
 	for _, w := range waiters[:min(named, len(waiters))] {
@@ -148,6 +148,9 @@ func activityOf(sc *screen.Context, l *inspect.Lock) text.Safe {
 func busyFacts(sc *screen.Context, l *inspect.Lock) []words.Fact {
 	d := words.Describe(sc.Briefing(), l)
 	waiting := new(infoPanel).waitingFact(sc, l)
+	if waiting.Text == "" && sc.ShowsQueue(l) {
+		waiting.Text = "-" // between two holds
+	}
 	waiting.Text = cmp.Or(waiting.Text, "unknown")
 	expiry := words.Fact{Kind: words.FactExpiry, Label: "expires", Text: "-"}
 	if l.State == inspect.Held {

@@ -36,7 +36,7 @@ func TestTheSummaryOfABusyLockHoldsStill(t *testing.T) {
 		if second >= rateIsKnown {
 			lines := v.summaryPanel(sc).lines(sc, 80, 10)
 			tuitest.LineWith(t, lines[:1], "NO ALERTS")
-			if len(lines) != 2 { // without a trace, its row says all that is known
+			if len(lines) != 1 { // without a trace, its row says all that is known
 				t.Fatal(lines)
 			}
 		}
@@ -80,7 +80,7 @@ func TestThePanelOfABusyLockHoldsStill(t *testing.T) {
 		for _, line := range lines[1:] {
 			labels = append(labels, strings.Fields(line)[0])
 		}
-		if second >= rateIsKnown && strings.Join(labels, " ") != "holder waiting activity expires action" {
+		if second >= rateIsKnown && strings.Join(labels, " ") != "holder waiters activity expires action" {
 			t.Errorf("after %d s:\n%s", second, strings.Join(lines, "\n"))
 		}
 	}
@@ -88,6 +88,22 @@ func TestThePanelOfABusyLockHoldsStill(t *testing.T) {
 	idle := proseOf(panelAt(h, 35, busyLock(21)))
 	if strings.Contains(idle, "changes hands") || strings.Contains(idle, "next step") {
 		t.Errorf("a lock that stays free is not busy, and has no next step: %s", idle)
+	}
+}
+
+func TestABusyLockWithAQueueNeedsNoTraceBetweenTwoHolds(t *testing.T) {
+	const rateIsKnown = 6
+	h := new(screen.Handovers)
+	for second := range 25 {
+		l := busyLock(second)
+		if l.State == inspect.Held {
+			l.Waiters = inspect.Known(0)
+		}
+		shown := proseOf(panelAt(h, second, l))
+		doubtsWaiters := strings.Contains(shown, "MONITOR") || strings.Contains(shown, "waiters unknown")
+		if second >= rateIsKnown && (doubtsWaiters || !strings.Contains(shown, "No action needed.")) {
+			t.Errorf("after %d s: %s", second, shown)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package lockview
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
@@ -14,6 +15,9 @@ import (
 )
 
 var waitersUnknown = words.Fact{Label: words.NoAlarm, Text: "no problem seen; waiters unknown"}
+
+// longHoldAge is the age from which the summary names a quiet suspect. Until then it is most likely a running job.
+const longHoldAge = 45 * time.Second
 
 // summaryPanel is about the whole deployment.
 func (v *View) summaryPanel(sc *screen.Context) infoPanel {
@@ -89,11 +93,15 @@ func isCalm(b words.Brief) bool { return b.Level == words.LevelClear || b.Level 
 // withSuspects adds the first suspect of dlock why to the summary. It advises no release, since a suspect may be a
 // leader or a long job, and only the user knows whether work is stuck.
 func (v *View) withSuspects(sc *screen.Context, b words.Brief) words.Brief {
-	const ifStuck = "If work is stuck, select its lock for the next step."
 	var first *rankedCase
+	hasSuspect := false
 	others := -1
 	for _, c := range v.cases {
 		if c.Class() == diagnosis.Problem || !c.current && c.rank.section != ofSuspects {
+			continue
+		}
+		hasSuspect = true
+		if c.isQuiet() && sc.Now.Sub(c.Age.Since()) < longHoldAge {
 			continue
 		}
 		others++
@@ -102,11 +110,9 @@ func (v *View) withSuspects(sc *screen.Context, b words.Brief) words.Brief {
 		}
 	}
 
-	if b.Level == words.LevelClear && (first != nil || sc.Counts.Awaited != nil) {
+	if b.Level == words.LevelClear && (hasSuspect || sc.Counts.Awaited != nil) {
 		b.Head = words.Fact{Label: words.NoAlarm, Text: "no problem seen"}
 		b.SaysNoAlarm = true
-		b.Do.Text = ifStuck
-		b.Do.Short = ""
 	}
 	if first == nil || b.Level == words.LevelAlarm {
 		return b
@@ -119,7 +125,7 @@ func (v *View) withSuspects(sc *screen.Context, b words.Brief) words.Brief {
 		more = "at least " + more
 	}
 	f := words.Fact{Label: "suspect", Text: name + fn.OnlyIf(others > 0, " and "+more), Short: name}
-	if first.Suspicion >= diagnosis.Quiet { // avoid the word "suspect", since most quiet suspects are healthy
+	if first.isQuiet() { // avoid the word "suspect", since most quiet suspects are healthy
 		f.Label = "long hold"
 	}
 	if !isCalm(b) {
@@ -127,9 +133,12 @@ func (v *View) withSuspects(sc *screen.Context, b words.Brief) words.Brief {
 		return b
 	}
 	b.Facts = slices.Insert(b.Facts, 0, f)
-	offersTrace := sc.Briefing().Samples && b.LacksOnlyWaiters
+	if b.IsHealthy && first.isQuiet() {
+		return b
+	}
+	offersTrace := sc.Briefing().Samples && b.LacksOnlyWaiters && !b.IsHealthy
 	if b.SaysNoAlarm && !offersTrace {
-		b.Do.Text = ifStuck
+		b.Do.Text = "If work is stuck, select its lock for the next step."
 		b.Do.Short = ""
 	}
 	return b

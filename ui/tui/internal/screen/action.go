@@ -88,7 +88,7 @@ func (sc *Context) adviseWithoutAnswer(v *Verdict) {
 // have moved the cursor over it.
 func (sc *Context) adviseWithoutAlarm(v *Verdict, steps []diagnosis.Step) {
 	v.NeedsNoAction = true
-	seesWaiters := v.Demand.Sight == inspect.SightAll
+	seesWaiters := sc.seesWaiters(v)
 	needsTrace := !seesWaiters || sc.hasOnlyOldTrace(v.Lock)
 	switch {
 	case needsTrace && sc.Briefing().Samples && v.Lock.OnRedis():

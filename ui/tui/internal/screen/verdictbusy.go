@@ -40,9 +40,20 @@ func (sc *Context) hasNothingToReport(v *Verdict) bool {
 func (sc *Context) describeBusy(v *Verdict) {
 	v.IsBusy = true
 	v.Sentence = "This lock changes hands, and no problem was seen."
-	if v.Demand.Sight != inspect.SightAll {
+	if !sc.seesWaiters(v) {
 		v.Sentence = "This lock changes hands. Wait times are unknown without MONITOR."
 	}
 	v.Background = ""
 	sc.adviseWithoutAlarm(v, nil)
+}
+
+// ShowsQueue reports whether a lock's library records its waiters. It goes by the last refresh that found the lock
+// held, since a free lock says nothing about them.
+func (sc *Context) ShowsQueue(l *inspect.Lock) bool {
+	held := sc.Handovers.LastHeld(l.ID)
+	return held != nil && held.Waiters.Known && !held.WaitersAreTraced()
+}
+
+func (sc *Context) seesWaiters(v *Verdict) bool {
+	return v.Demand.Sight == inspect.SightAll || v.Lock.State != inspect.Held && sc.ShowsQueue(v.Lock)
 }
