@@ -41,17 +41,19 @@ func TestAddressesOpenTheLiveView(t *testing.T) {
 
 func TestAnAddressInThePlaceOfAKeyIsExplained(t *testing.T) {
 	t.Parallel()
-	for line, warned := range map[string]bool{
-		"ls --node a:6379 b:6379":             true,
-		"ls --node a:7001 10.0.0.2:7002":      true,
-		"ls order:12345":                      false,
-		"ls https://shop/cart":                false,
-		"ls --node redis://a mysql://db/shop": true,
-		"ls --node redis://a redis://b":       true,
-		"ls -- b:6379 redis://b":              false,
+	const warning = "--node A --node B"
+	for line, want := range map[string]string{
+		"ls --node a:6379 b:6379":             "dlock ls --node a:6379 --node b:6379\n",
+		"ls --node a:7001 10.0.0.2:7002 job":  "dlock ls job --node a:7001 --node 10.0.0.2:7002\n",
+		"ls order:12":                         "",
+		"ls https://shop/cart":                "",
+		"ls --node redis://a mysql://db/shop": warning,
+		"ls --node redis://a redis://b":       warning,
+		"ls -- b:6379 redis://b":              "",
 	} {
 		e := harness.Invocation{Args: strings.Fields(line), Fake: &harness.FakeInspector{Snapshot: picture(1, nil)}}.Run(t)
-		if e.Code != exit.OK || strings.Contains(e.Err, "--node A --node B") != warned || len(e.Settings.Nodes) != 1 {
+		isExplained := strings.Contains(e.Err, want) && strings.Contains(e.Err, "--node") == (want != "")
+		if e.Code != exit.OK || !isExplained || len(e.Settings.Nodes) != 1 {
 			t.Errorf("dlock %s: exit code %d, nodes %q, stderr %q", line, e.Code, e.Settings.Nodes, e.Err)
 		}
 	}
@@ -100,7 +102,7 @@ func TestLsSuggestsNodeIfAPossibleAddressMatchesNothing(t *testing.T) {
 	s.Do([]int{1}, "SET", "job:7001", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 600)
 	for arg, want := range map[string]bool{"redis.example:6380": true, "cache:7001": true, "job:7001": false, "job:7": false} {
 		e := s.Run("ls", arg)
-		if e.Code != exit.OK || strings.Contains(e.Err, "give it with --node") != want {
+		if e.Code != exit.OK || strings.Contains(e.Err, "give it with --node: dlock ls --node "+arg) != want {
 			t.Errorf("dlock ls %s: exit code %d, stderr %q", arg, e.Code, e.Err)
 		}
 	}

@@ -52,6 +52,7 @@ The .deb and .rpm packages install it for bash, zsh and fish.
 
 See docs/install.md.`
 		c.Example = `  source <(dlock completion bash)
+  source <(dlock completion zsh)
   dlock completion fish > ~/.config/fish/completions/dlock.fish`
 		c.Args = cobra.ArbitraryArgs
 		c.Annotations = cmdutil.Traits{cmdutil.TraitNeeds: cmdutil.NeedsNothing}

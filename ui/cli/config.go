@@ -32,6 +32,7 @@ and a profile is an error or disables writes.`
 
 const configExamples = `  dlock config
   dlock config --profile prod -o json
+  dlock config --example
   mkdir -p ~/.config/dlock
   dlock config --example > ~/.config/dlock/config.toml`
 

@@ -49,14 +49,20 @@ func printUsage(c *cobra.Command) error {
 }
 
 func commandUsage(c *cobra.Command) string {
+	return usageSections(c, c.Example, c.LocalFlags()) +
+		"\nSee \"dlock help options\" for the global options, such as --node and -o.\n"
+}
+
+// usageSections has a command's usage line, examples, subcommands and options.
+func usageSections(c *cobra.Command, examples string, options *pflag.FlagSet) string {
 	var b strings.Builder
 	line := c.UseLine()
 	if c.HasAvailableSubCommands() {
 		line = c.CommandPath() + " [command] [options]"
 	}
 	b.WriteString("Usage:\n  " + line + "\n")
-	if c.HasExample() {
-		b.WriteString("\nExamples:\n" + c.Example + "\n")
+	if examples != "" {
+		b.WriteString("\nExamples:\n" + examples + "\n")
 	}
 	if c.HasAvailableSubCommands() {
 		b.WriteString("\nCommands:\n")
@@ -66,23 +72,23 @@ func commandUsage(c *cobra.Command) string {
 			fmt.Fprintf(&b, "  %-*s %s\n", sub.NamePadding(), sub.Name(), sub.Short)
 		}
 	}
-	if c.HasAvailableLocalFlags() {
-		options := cmdutil.FlagUsages(c.LocalFlags(), helpWidth)
-		b.WriteString("\nOptions:\n" + strings.TrimRight(options, " \n") + "\n")
+	if options.HasAvailableFlags() {
+		b.WriteString("\nOptions:\n" + strings.TrimRight(cmdutil.FlagUsages(options, helpWidth), " \n") + "\n")
 	}
-	b.WriteString("\nSee \"dlock help options\" for the global options, such as --node and -o.\n")
 	return b.String()
 }
 
 // printHelp puts the usage after the first paragraph of a command's description, so that both are on the first screen.
 func printHelp(c *cobra.Command, _ []string) {
 	summary, details, _ := strings.Cut(cmp.Or(c.Long, c.Short), "\n\n")
-	usage := ""
-	if !c.IsAdditionalHelpTopicCommand() {
-		usage = c.UsageString()
+	rest := []string{details}
+	if wantsShortHelp(c) {
+		rest = shortHelp(c)
+	} else if !c.IsAdditionalHelpTopicCommand() {
+		rest = []string{c.UsageString(), details}
 	}
-	var parts []string
-	for _, part := range []string{summary, usage, details} {
+	parts := []string{summary}
+	for _, part := range rest {
 		if part != "" {
 			parts = append(parts, strings.TrimRight(part, "\n"))
 		}
@@ -240,8 +246,8 @@ func optionsHelp(global *pflag.FlagSet) string {
 --json means -o json, or -o jsonl in watch. For redis-cli's -h HOST, -p, -u and
 -n, see "dlock help connecting".
 
-Every command accepts --help, or -h alone. Without a command, dlock also accepts
-the options of "dlock top", and -v or --version.`
+Every command accepts --help, or -h alone, for a short form of its help. Without
+a command, dlock also accepts the options of "dlock top", and -v or --version.`
 }
 
 const exitCodesHelp = `Exit codes are stable across versions:

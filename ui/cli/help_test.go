@@ -1,10 +1,13 @@
 package cli
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/spf13/pflag"
 
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
@@ -48,6 +51,44 @@ func TestCommandHelpBeginsWithOneSentenceAndTheUsage(t *testing.T) {
 			t.Errorf("%s does not end with a page of the manual: %s", c.Name(), last)
 		}
 	}
+}
+
+func TestTheHelpOptionIsShortAndLeadsToTheFullText(t *testing.T) {
+	t.Parallel()
+	for _, c := range Commands().Commands() {
+		name := c.Name()
+		if !c.IsAvailableCommand() || name == "demo" {
+			continue
+		}
+		short := harness.Invocation{Args: []string{name, "--help"}}.Run(t).Out
+		full := harness.Invocation{Args: []string{"help", name}}.Run(t).Out
+		if strings.Count(short, "\n") > 45 || !strings.HasSuffix(short, "dlock help "+name+"\n") {
+			t.Errorf("%s:\n%s", name, short)
+		}
+		_, examples, _ := strings.Cut(short, "Examples:\n")
+		examples, _, _ = strings.Cut(strings.ReplaceAll(examples, "\\\n", ""), "\n\n")
+		if c.HasExample() && strings.Count(examples, "\n") != 2 {
+			t.Errorf("%s does not have three examples:\n%s", name, examples)
+		}
+		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden && !strings.Contains(short, "--"+f.Name+" ") {
+				t.Errorf("%s lacks --%s", name, f.Name)
+			}
+		})
+		readsServers := !slices.Contains([]string{"completion", "config", "replay", "version"}, name)
+		if strings.Contains(short, "such as --node") != readsServers {
+			t.Errorf("%s reads servers: %v\n%s", name, readsServers, short)
+		}
+		if strings.Count(cautions[name], "\n") >= 4 || !strings.Contains(short, cautions[name]) {
+			t.Errorf("the cautions of %s:\n%s", name, short)
+		}
+		_, details, _ := strings.Cut(c.Long, "\n\n")
+		if !strings.Contains(full, details) {
+			t.Errorf("the full help of %s is not:\n%s", name, full)
+		}
+	}
+	release := harness.Invocation{Args: []string{"release", "--help"}}.Run(t)
+	harness.WantOnEitherStream(t, release, "does not stop the holder", "can lose its lock", "!Exit codes")
 }
 
 func TestHelpRanksExitCodesAsReleaseDoes(t *testing.T) {

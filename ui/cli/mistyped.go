@@ -106,7 +106,7 @@ func unknownCommand(root *cobra.Command, err error, args []string) error {
 	if instead := missingCommands[typed]; instead != "" {
 		return exit.Usagef("unknown command %s; %s", typed, instead)
 	}
-	if isPort(typed) {
+	if cmdutil.IsPort(typed) {
 		return exit.Usagef("unknown command; for a port, give the host too: dlock localhost:PORT")
 	}
 	plain := option.PlainWord(typed)

@@ -74,6 +74,10 @@ func TestMistakesAreAnsweredWithTheCommandThatWasMeant(t *testing.T) {
 		{"ls|orders:*|billing:*", "add the prefix: dlock ls 'lock:orders:*'\n", exit.OK},
 		{"ls|orders:42", "add the prefix: dlock ls lock:orders:42", exit.OK},
 		{"ls|billing:*", "!prefix", exit.OK},
+		{"why|orders:*|--for|1s", "add the prefix: dlock why 'lock:orders:*'\n", exit.OK},
+		{"why|orders:*|--for|1s|-o|json", "!prefix", exit.OK},
+		{"release|--match|orders:*|--if-no-expiry|--yes", "add the prefix: dlock ls 'lock:orders:*'\n", exit.NotThere},
+		{"release|--match|lock:orders:*|--if-no-expiry|--yes", "!prefix", exit.NotThere},
 		{"ls|orders:*|--fail-on|stuck", "!prefix", exit.OK},
 		{"run|job|--|echo $HOME && sleep 1", "-- sh -c 'echo $HOME && sleep 1'", exit.NoCommand},
 		{"run|job|--|./report.sh --all", "-- sh -c './report.sh --all'", exit.NoCommand},
@@ -102,4 +106,19 @@ func TestLsInAScriptDoesNotSearchForAHint(t *testing.T) {
 	e := s.Run("ls", "orders:*")
 	harness.WantCode(t, e, exit.OK)
 	harness.WantOnEitherStream(t, e, "no lock matches", "!prefix")
+}
+
+func TestWhoSuggestsThePrefixForAGlob(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Do([]int{1}, "SET", "lock:orders:42", harness.UniqueToken, "EX", 3600)
+	for args, hasHint := range map[string]bool{"orders:*": true, "orders:*|--fail-on|high": false, "billing:*": false} {
+		var out, errs strings.Builder
+		p := newProgram(s.Env(), strings.NewReader(""), &out, &errs)
+		p.Terminal = func(stream any) (int, bool) { return 200, stream == p.Stderr }
+		p.main(t.Context(), strings.Split("who|--for|1s|"+args, "|"))
+		if ostest.Contains(errs.String(), "add the prefix: dlock who 'lock:orders:*'\n") != hasHint {
+			t.Errorf("%s: %s", args, &errs)
+		}
+	}
 }

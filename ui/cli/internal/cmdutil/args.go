@@ -2,7 +2,6 @@ package cmdutil
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -149,10 +148,4 @@ func NoArgs(c *cobra.Command, args []string) error {
 // ShellCommand is a dlock command line to paste into a shell.
 func ShellCommand(command string, keys []string, options ...string) text.Safe {
 	return cmdline.Command(command, keys, options...)
-}
-
-// MayBeHosts reports whether an argument is a list of host:port. A port has at least four digits,
-// unlike most IDs in keys.
-func MayBeHosts(arg string) bool {
-	return regexp.MustCompile(`^(([\w.-]+|\[[[:xdigit:]:.]+\]):\d{4,5}(/\d+)?(,|$))+$`).MatchString(arg)
 }

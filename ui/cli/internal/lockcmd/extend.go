@@ -35,6 +35,7 @@ Exit codes:
 See docs/locking.md.`
 
 const extendExamples = `  dlock extend orders:42 --node redis://10.0.0.1:6379 --token "$TOKEN" --ttl 30s
+  DLOCK_TOKEN=$TOKEN dlock extend orders:42 --ttl 5m
   dlock extend orders:42 -o json`
 
 // NewCmdExtend returns dlock extend.

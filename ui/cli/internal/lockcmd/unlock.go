@@ -33,7 +33,8 @@ Exit codes:
 See docs/locking.md.`
 
 const unlockExamples = `  dlock unlock orders:42 --node redis://10.0.0.1:6379 --token "$TOKEN"
-  DLOCK_TOKEN=$TOKEN dlock unlock orders:42`
+  DLOCK_TOKEN=$TOKEN dlock unlock orders:42
+  dlock unlock orders:42 --token "$TOKEN" -o json`
 
 // NewCmdUnlock returns dlock unlock.
 func NewCmdUnlock(f *cmdutil.Factory) *cobra.Command {

@@ -287,6 +287,10 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	} else if r.cutShort != nil {
 		j.Warnf("cut short (%s), so holders and waiters may be missing", r.cutShort)
 	}
+	if len(o.failOn) == 0 {
+		isName := func(glob string) bool { return slices.Contains(r.named, glob) } // conclude has a hint for those
+		f.WarnIfAny(f.PrefixHint(ctx, in, "who", slices.DeleteFunc(f.UnseenGlobs(r.Report), isName)))
+	}
 	return cmp.Or(j.outputErr, end)
 }
 

@@ -30,6 +30,8 @@ type databaseSearch struct {
 	documents []jsonAnswer
 	// longerRun belongs to the last answer that was printed in full. It may be zero.
 	longerRun longerRun
+	// prefixHint comes last, since a reader in a hurry copies the last command. It may be "".
+	prefixHint text.Safe
 }
 
 func newDatabaseSearch(f *cmdutil.Factory, duration time.Duration) *databaseSearch {
@@ -41,6 +43,7 @@ func newDatabaseSearch(f *cmdutil.Factory, duration time.Duration) *databaseSear
 // ask answers the user's question.
 func (d *databaseSearch) ask(ctx context.Context, f *cmdutil.Factory, first pass) error {
 	result := d.askDatabases(ctx, f, first)
+	defer f.WarnIfAny(d.prefixHint)
 	if d.longerRun.isZero() {
 		return result
 	}

@@ -67,7 +67,12 @@ func (p globPass) run(ctx context.Context, f *cmdutil.Factory) (pass, error) {
 	if err := cmdutil.CheckGlobs(p.globs); err != nil {
 		return nil, err
 	}
-	return nil, observeAndAnswer(ctx, f, in, request, o)
+	isFirstDatabase := p.databases.alone == nil
+	err = observeAndAnswer(ctx, f, in, request, o)
+	if isFirstDatabase && o.last.Polling != nil {
+		p.databases.prefixHint = f.PrefixHint(ctx, in, "why", f.UnseenGlobs(o.last))
+	}
+	return nil, err
 }
 
 // keyPass observes a named key.
