@@ -72,7 +72,9 @@ func (s *Survey) singledOut() *inspect.Lock {
 	}
 	l := s.Problems[0].Lock
 	isOnlyProblemOfAll := s.Asked == nil && s.Count() == 1
-	isSurelyLock := l.OnRedis() && l.IsCertainWithoutGlob() && !dialect.NamedLikeData(l.ID.Key)
+	// A document that names no holder may be a record even under lock:, such as that of a locked account.
+	mayBeRecord := l.StoresRecord() && !lockdesc.HoldersOf(l).AreNamed()
+	isSurelyLock := l.OnRedis() && l.IsCertainWithoutGlob() && !dialect.NamedLikeData(l.ID.Key) && !mayBeRecord
 	if len(s.Globs) > 0 || isOnlyProblemOfAll && isSurelyLock {
 		return l
 	}

@@ -26,7 +26,11 @@ func TestABareWhyOffersTheReleaseOnlyOfItsOneProblemThatIsSurelyALock(t *testing
 		"a lock":          {key: "lock:report", want: true},
 		"a name of data":  {key: "session:abc"},
 		"a possible lock": {key: "lock:report", change: func(_ *diagnosistest.Scene, l *inspect.Lock) { l.Flags = []inspect.Flag{inspect.Perhaps} }},
-		"two problems":    {key: "lock:report", change: func(s *diagnosistest.Scene, _ *inspect.Lock) { addNoExpiryProblem(s, "lock:backup") }},
+		"a record": {key: "lock:jane", change: func(_ *diagnosistest.Scene, l *inspect.Lock) {
+			l.Owners[0].Token = `{"reason":"requested","at":"2026-01-24T19:14:31+00:00"}`
+			l.Copies[0].Token = l.Owners[0].Token
+		}},
+		"two problems": {key: "lock:report", change: func(s *diagnosistest.Scene, _ *inspect.Lock) { addNoExpiryProblem(s, "lock:backup") }},
 	} {
 		s := diagnosistest.New()
 		l := addNoExpiryProblem(s, c.key)
