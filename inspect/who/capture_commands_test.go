@@ -283,6 +283,28 @@ func TestAnyHostMayRedeemAOneTimeToken(t *testing.T) {
 	}
 }
 
+// The user logs in again after each logout, which is no series of refused attempts.
+func TestASessionThatIsCreatedAgainAfterGETDELIsNoLock(t *testing.T) {
+	t.Parallel()
+	for _, use := range []string{"GET KEY", "GET KEY; EXPIRE KEY SECONDS", "GETEX KEY EX SECONDS"} {
+		s := &captureScene{random: rand.New(rand.NewPCG(seedtest.Seed(t), 0))}
+		for n := range 4 {
+			h := s.hold(1+n%2, "visit:7", 600)
+			start := 10 * float64(n)
+			s.send(start, h, "SET KEY TOKEN NX EX SECONDS")
+			for request := range 4 {
+				h.host = 1 + request%2
+				s.send(start+1+float64(request), h, use)
+			}
+			s.send(start+6, h, "GETDEL KEY")
+		}
+		r := reportOf(t, s.text())
+		if len(r.Findings) > 0 {
+			t.Errorf("%s: %s", use, alarmsOf(r))
+		}
+	}
+}
+
 func TestALeaseThatAnotherHostExtendsIsNotOverdue(t *testing.T) {
 	t.Parallel()
 	for _, extend := range []string{"EXPIRE KEY SECONDS", "EXPIRE KEY SECONDS XX", "GETEX KEY EX SECONDS"} {
