@@ -33,9 +33,10 @@ func isExpiryOption(option string) bool {
 type ttlCondition uint8
 
 const (
-	always   ttlCondition = iota
-	ifHasTTL              // XX
-	ifLater               // GT
+	always    ttlCondition = iota
+	ifHasTTL               // XX
+	ifLater                // GT
+	ifEarlier              // LT
 )
 
 // allows reports whether a command replaces the stored expiry. If that is unknown, it is taken to do so.
@@ -45,6 +46,8 @@ func (c ttlCondition) allows(stored, asked instant) bool {
 		return stored != never
 	case ifLater:
 		return asked > stored
+	case ifEarlier:
+		return stored == 0 || asked < stored
 	}
 	return true
 }
@@ -67,6 +70,8 @@ func effectOfExpire(at instant, name string, args []string) effect {
 		return effect{kind: opExpire, until: until, condition: ifHasTTL}
 	case option == "gt":
 		return effect{kind: opExpire, until: until, condition: ifLater}
+	case option == "lt":
+		return effect{kind: opExpireIf, until: until, condition: ifEarlier}
 	}
 	return effect{kind: opChange}
 }

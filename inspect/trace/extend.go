@@ -15,6 +15,9 @@ import (
 func (l *lock) extend(o *op) {
 	sound := l.assumeSender(o)
 	current := l.current()
+	if current != nil && !o.condition.allows(current.until, o.until) { // the server ignores it
+		return
+	}
 	w := l.lastWait(o.client)
 	if w != nil && !l.followsAttempt(o, w) {
 		w = nil
@@ -28,6 +31,8 @@ func (l *lock) extend(o *op) {
 	if o.kind == opExpireIf && (current == nil || current.until != never) {
 		if !l.known() || current != nil && current.until == 0 {
 			l.forget()
+		} else if current != nil && o.condition == ifEarlier {
+			l.setExpiry(current, o)
 		}
 		return
 	}
