@@ -298,3 +298,19 @@ func TestNoHoldStartsAgainOnceTheReleaseHasUsedItsTime(t *testing.T) {
 		}
 	}
 }
+
+func TestAWatchMakesNoEstimateOfAnIdleTime(t *testing.T) {
+	byTTL := func(l *inspect.Lock) { l.EstimatedSince = start.Add(-2 * time.Hour) }
+	for isMinimum, l := range map[bool]*inspect.Lock{
+		true:  idleForAnHour(replyWithTTL(unique)),
+		false: with(idleForAnHour(replyWithTTL(unique)), byTTL),
+	} {
+		w := Watch{Conditions: byAge}
+		w.Add(l, nil, start, false, true)
+		w.Read([]*inspect.Lock{l}, start.Add(time.Minute))
+		e, _ := w.Evidence("a")
+		if e.Estimated.IsZero() || e.IsMinimum != isMinimum {
+			t.Errorf("want a minimum: %t, got %+v", isMinimum, e)
+		}
+	}
+}

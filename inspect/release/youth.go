@@ -44,7 +44,7 @@ func (w *Watch) Recall(known *inspect.Lock, at time.Time) {
 	}
 	present := known.WithoutEarlierHolders(at)
 	h.youth = w.Conditions.Youth(&present, at)
-	h.estimated = present.LikelySince()
+	h.estimate(&present)
 }
 
 // yields reports whether a hold shares no connection with those that look old, and gets only what they leave.
