@@ -1,6 +1,6 @@
 // Package agreetest generates snapshots together with what every view and command must say of
 // them. The expected words come from the generator, not from the code under test.
-// handmade.go writes such locks to real servers.
+// handmade.go writes such locks to real servers, and redlock.go simulates nodes and their clients.
 package agreetest
 
 import (
