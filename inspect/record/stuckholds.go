@@ -142,7 +142,7 @@ func (s *Summary) mergeLeaks() {
 			if h.Status.Name == inspect.StatusHeld {
 				continue // the cleanup has released it before it was overdue
 			}
-			h.Status = inspect.Status{Name: inspect.StatusLeak}
+			h.Status = inspect.StatusNamed(inspect.StatusLeak)
 		}
 		kept = append(kept, h)
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -40,7 +39,7 @@ import (
 func TestAllOutputsOfAnIncidentAgree(t *testing.T) {
 	t.Parallel()
 	seen := make(map[string]int)
-	for run := range labtest.Size[uint64](8, 60) {
+	for run := range labtest.Size[uint64](6, 40) {
 		in := &comparison{t: t, folder: t.TempDir(), seen: seen, worst: make(map[string]inspect.Status)}
 		synctest.Test(t, func(t *testing.T) {
 			d := agreetest.NewRedlock(3+2*int(run%2), rand.New(rand.NewPCG(seedtest.Seed(t), run)))
@@ -52,7 +51,6 @@ func TestAllOutputsOfAnIncidentAgree(t *testing.T) {
 			t.Fatalf("run %d", run)
 		}
 	}
-	t.Log(seen)
 	for _, kind := range []string{"held", "degraded", "stray", "unknown", "overdue", "lost? on a minority", "no quorum"} {
 		if seen[kind] == 0 {
 			t.Errorf("no scene had %s: %v", kind, seen)
@@ -67,8 +65,12 @@ func watchIncident(t *testing.T, d *agreetest.Redlock) (all []inspect.Snapshot) 
 	watcher.Go(func() {
 		_ = d.Connect(config).Watch(ctx, func(s inspect.Snapshot) { all = append(all, s) })
 	})
-	for change := range 48 {
-		synctest.Sleep(3*time.Second + time.Millisecond)
+	wait := func() { synctest.Sleep(3*time.Second + time.Millisecond) }
+	if d.LosesQuorum {
+		d.LoseLocks(wait)
+	}
+	for change := range 40 {
+		wait()
 		d.Change()
 		if change%4 == 3 {
 			synctest.Sleep(period.MinDuration)
@@ -81,10 +83,11 @@ func watchIncident(t *testing.T, d *agreetest.Redlock) (all []inspect.Snapshot) 
 
 // comparison compares the outputs of one scene.
 type comparison struct {
-	t         *testing.T
-	folder    string
-	snapshots []inspect.Snapshot
-	seen      map[string]int // what the scenes have covered
+	t          *testing.T
+	folder     string
+	recordings int
+	snapshots  []inspect.Snapshot
+	seen       map[string]int // what the scenes have covered
 
 	// table has the statuses that ls shows of the present snapshot, by key, and since when each has lasted.
 	table map[string]inspect.Status
@@ -174,7 +177,7 @@ func (in *comparison) readTable(s inspect.Snapshot) {
 	in.since = since
 }
 
-// checkCommands reads a saved list for the checks, since one read rejects the words of a loss.
+// checkCommands reads a recording for the checks, since one read rejects the words of a loss.
 func (in *comparison) checkCommands(s inspect.Snapshot) {
 	if len(s.Locks) == 0 || s.Target.Up() == 0 {
 		return
@@ -189,11 +192,8 @@ func (in *comparison) checkCommands(s inspect.Snapshot) {
 	if err := json.Unmarshal([]byte(saved), &doc); err != nil || len(doc.Locks) != len(in.table) {
 		in.t.Fatalf("the table has %v, and JSON %v: %v", in.table, doc, err)
 	}
-	file := filepath.Join(in.folder, "locks.json")
-	if err := os.WriteFile(file, []byte(saved), 0o600); err != nil {
-		in.t.Fatal(err)
-	}
-	fromSaved := func(args ...string) harness.Result {
+	file := in.record(s)
+	recorded := func(args ...string) harness.Result {
 		return harness.Invocation{Args: append(args, "--from", file)}.Run(in.t)
 	}
 	problems := statusesInTable(in.run(s, "ls", "--only", "problem").Out)
@@ -207,11 +207,11 @@ func (in *comparison) checkCommands(s inspect.Snapshot) {
 		if isOver || !in.since[l.Key].Equal(s.At) {
 			continue
 		}
-		checked := fromSaved("ls", "--only", l.Status, "--fail-on", l.Status)
+		checked := recorded("ls", "--only", l.Status, "--fail-on", l.Status)
 		if checked.Code != exit.Trouble || statusesInTable(checked.Out)[l.Key] != status {
 			in.t.Errorf("%s does not select %s: exit code %d\n%s%s", l.Status, l.Key, checked.Code, checked.Out, checked.Err)
 		}
-		got := fromSaved("get", l.Key)
+		got := recorded("get", l.Key)
 		if !strings.Contains(got.Out+got.Err, string(words.StatusWord(status))+":") {
 			in.t.Errorf("%s is %s, but in get:\n%s%s", l.Key, status, got.Out, got.Err)
 		}
@@ -331,15 +331,21 @@ func (in *comparison) checkLoggedOutages(log string) {
 	}
 }
 
-func (in *comparison) checkReport() {
-	file := filepath.Join(in.folder, "incident.rec")
+func (in *comparison) record(snapshots ...inspect.Snapshot) (file string) {
+	in.recordings++
+	file = filepath.Join(in.folder, fmt.Sprint(in.recordings, ".rec"))
 	w, err := record.Create(file, 16*record.MinMax, "test")
-	for i := 0; err == nil && i < len(in.snapshots); i++ {
-		err = w.Add(in.snapshots[i])
+	for i := 0; err == nil && i < len(snapshots); i++ {
+		err = w.Add(snapshots[i])
 	}
 	if err != nil || w.Close() != nil {
 		in.t.Fatal("cannot record:", err)
 	}
+	return file
+}
+
+func (in *comparison) checkReport() {
+	file := in.record(in.snapshots...)
 	report := harness.Invocation{Args: []string{"replay", file, "--export", "-"}}.Run(in.t).Out
 
 	for key, status := range in.worst {

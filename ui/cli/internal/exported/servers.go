@@ -88,13 +88,11 @@ func (r *Reply) About(ours inspect.Target, name string, get func(keys []string) 
 }
 
 func (e *Evidence) isBlind() bool {
-	up := 0
+	theirs := inspect.Snapshot{Target: inspect.Target{Quorum: e.target.Quorum}}
 	for _, n := range e.target.Nodes {
-		if (inspect.NodeStatus{State: inspect.NodeState(n.State)}).Up() {
-			up++
-		}
+		theirs.Target.Nodes = append(theirs.Target.Nodes, inspect.NodeStatus{State: inspect.NodeState(n.State)})
 	}
-	return up < max(1, e.target.Quorum)
+	return !theirs.Quorum().CanReadSome()
 }
 
 func (e *Evidence) compare(ours inspect.Target, get func(keys []string) []*inspect.Lock) likeness {

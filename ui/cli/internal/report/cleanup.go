@@ -56,8 +56,8 @@ func withoutGuessedWaiters(s *record.Summary) *record.Summary {
 	out.Locks = slices.Clone(s.Locks)
 	for i := range out.Locks {
 		l := &out.Locks[i]
-		if guessed[l.Key] && l.Status == (inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}) {
-			l.Status = inspect.Status{Name: inspect.StatusLeak}
+		if guessed[l.Key] && l.Status.Name == inspect.StatusBlocking && l.Status.Unconfirmed {
+			l.Status = inspect.StatusNamed(inspect.StatusLeak)
 		}
 		if guessed[l.Key] && claimsWaiters(l.Worst) {
 			l.Worst = inspect.Finding{ID: evidence.FindingLeaked, Severity: l.Worst.Severity}

@@ -35,8 +35,8 @@ func isProvenBug(f record.Found) bool {
 
 // isStuck reports whether a status says that a lock keeps clients out, or may do so. The other problems
 // are lock bugs or follow from outages.
-func isStuck(s inspect.Status) bool {
-	switch s.Name {
+func isStuck(status inspect.StatusName) bool {
+	switch status {
 	case inspect.StatusSplit, inspect.StatusDeadlock, inspect.StatusBlocking, inspect.StatusConvoy, inspect.StatusLeak,
 		inspect.StatusNoExpiry, inspect.StatusOverdue:
 		return true
@@ -47,7 +47,7 @@ func isStuck(s inspect.Status) bool {
 // saysStuck reports whether a finding is a reason for one of those statuses.
 func saysStuck(f inspect.Finding) bool {
 	lacksRenewals := f.ID == evidence.FindingUnrenewed || f.ID == evidence.FindingRenewalStopped
-	return isStuck(inspect.Status{Name: inspect.StatusName(f.ID)}) || lacksRenewals
+	return isStuck(inspect.StatusName(f.ID)) || lacksRenewals
 }
 
 // lockBugsFirst returns a copy of the summary in which lock bugs precede all other findings and locks.

@@ -54,13 +54,12 @@ func (r report) locks(s *record.Summary) {
 func worstStatus(l record.LockSummary) inspect.Status {
 	switch {
 	case l.Status.Name != "":
+	case l.Forgotten && !l.LossUnconfirmed, certainlyEvicted(l):
+		return inspect.StatusNamed(inspect.StatusLost)
 	case l.Forgotten || evicted(l):
-		return inspect.Status{
-			Name:        inspect.StatusLost,
-			Unconfirmed: (!l.Forgotten || l.LossUnconfirmed) && !certainlyEvicted(l),
-		}
+		return inspect.StatusNamed(inspect.StatusLost + "?")
 	case l.Count > 0:
-		return inspect.Status{Name: inspect.StatusHeld}
+		return inspect.StatusNamed(inspect.StatusHeld)
 	}
 	return l.Status
 }

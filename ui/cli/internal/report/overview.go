@@ -51,7 +51,7 @@ func (r report) overview(s *record.Summary) {
 func withoutStuckHold(s *record.Summary, stuck map[string]bool) map[string]bool {
 	keys := make(map[string]bool)
 	for _, l := range s.Locks {
-		if isStuck(l.Status) && !stuck[l.Key] {
+		if isStuck(l.Status.Name) && !stuck[l.Key] {
 			keys[l.Key] = true
 		}
 	}

@@ -133,6 +133,36 @@ func (d *Redlock) Change() {
 	d.toggleLock(Keys[d.rand.IntN(len(Keys))])
 }
 
+// LoseLocks restarts a majority of healthy nodes while two locks are held. One has a constant value, which makes its
+// loss only a possible one. wait lets time pass between the steps.
+func (d *Redlock) LoseLocks(wait func()) {
+	majority := d.nodes[len(d.nodes)/2:]
+	for _, step := range []func(){
+		func() {
+			d.toggleLock(Keys[1])
+			d.holders[Keys[2]] = "1"
+			for _, n := range d.nodes {
+				n.set(Keys[2], "1")
+			}
+		},
+		func() {
+			for _, n := range majority {
+				n.isDown = true
+			}
+		},
+		func() {
+			for _, n := range majority {
+				n.start(time.Now())
+			}
+		},
+	} {
+		wait()
+		d.mu.Lock()
+		step()
+		d.mu.Unlock()
+	}
+}
+
 // plainLinks are one process's connections to the nodes.
 type plainLinks struct{ layout store.Layout }
 
