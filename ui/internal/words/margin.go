@@ -82,7 +82,7 @@ func (c Census) hasFullMargin(s *inspect.Snapshot) bool {
 	if n == 1 || t.Topology == inspect.Cluster {
 		return true
 	}
-	return s.Voting() == n && n > t.Quorum && c.exception(s) == "" && c.withoutQuorum == 0
+	return s.Voting() == n && s.Quorum().Tolerated() > 0 && c.exception(s) == "" && c.withoutQuorum == 0
 }
 
 // forDlockClients qualifies a margin that leaves out quarantined nodes, which other clients still use.
