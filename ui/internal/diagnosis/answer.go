@@ -72,8 +72,8 @@ func (s *Survey) singledOut() *inspect.Lock {
 	}
 	l := s.Problems[0].Lock
 	isOnlyProblemOfAll := s.Asked == nil && s.Count() == 1
-	// A document that names no holder may be a record even under lock:, such as that of a locked account.
-	mayBeRecord := l.StoresRecord() && !lockdesc.HoldersOf(l).AreNamed()
+	// A document may be a record even under lock:, such as that of a locked account, and its owner is then no holder.
+	mayBeRecord := l.StoresRecord()
 	isSurelyLock := l.OnRedis() && l.IsCertainWithoutGlob() && !dialect.NamedLikeData(l.ID.Key) && !mayBeRecord
 	if len(s.Globs) > 0 || isOnlyProblemOfAll && isSurelyLock {
 		return l

@@ -28,7 +28,7 @@ func TestKeysWithOnlyALockWordShareOneLine(t *testing.T) {
 
 	survey := surveyOf(s, 14*time.Second)
 	wantIn(t, string(survey.GuessLine(words.Voice{})), "Possible locks: a_lock, app:lock:0 +2, b_lock, c_lock and 2 more")
-	wantIn(t, string(survey.Headline()), "Some keys may be held locks or data.", "!No problem")
+	wantIn(t, string(survey.Headline()), "Some keys stayed: held locks, or data.", "!No problem")
 	if len(survey.Suspects) > 0 || len(surveyOf(s, 14*time.Second, asking("a_lock")).Guesses()) > 0 {
 		t.Error("a guess has a row, or a named key is a guess")
 	}

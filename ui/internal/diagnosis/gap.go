@@ -50,8 +50,9 @@ func (s *Survey) Gaps(w Writer) []Gap {
 	databases.isOfOtherLocks = s.Asked == nil // a named key may be in another database too
 	after := slices.Concat(
 		[]Gap{s.deniedKeys()},
-		ofOtherLocks(s.unscannedKeys(w), s.lateHolds(w), s.retriedDatabases(w)),
-		[]Gap{databases, s.untracedNodes(), s.unseenNodes(w)},
+		ofOtherLocks(s.unscannedKeys(w), s.lateHolds(w)),
+		// Refused attempts in another database may be the stuck work that the user is looking for.
+		[]Gap{s.retriedDatabases(w), databases, s.untracedNodes(), s.unseenNodes(w)},
 		ofOtherLocks(s.unreadGuesses(w)),
 		[]Gap{s.unlistedLocks(), s.pollers(), s.evictions()},
 		ofOtherLocks(s.limits()),

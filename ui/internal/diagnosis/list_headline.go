@@ -43,7 +43,7 @@ func (s *Survey) headlineOfRun() text.Safe {
 	case len(s.MissingLeaders) > 0:
 		return words.Join(" ", "A stated leader is missing, and dlock cannot see whether a deploy is the cause.", w.littleTracedNote())
 	case s.hasPossibleLocks():
-		return words.Join(" ", noCause, "Some keys may be held locks or data.", w.littleTracedNote())
+		return words.Join(" ", noCause, "Some keys stayed: held locks, or data.", w.littleTracedNote())
 	case s.unreadTables() > 0:
 		tables := words.Plural(s.unreadTables(), "lock table", "lock tables")
 		return noProblem + " was seen, but " + tables + " could not be read."
@@ -93,7 +93,7 @@ func (s *Survey) suspectFacts() text.Safe {
 	case first.mayOverlap(), first.losesHolds(), first.skipped.isSuspect(), first.hasReservation():
 		return otherLocks + words.Verb(len(others), " needs", " need") + " a closer look." + andLeaders
 	case allQuiet && some(func(c *Case) bool { return c.Lock.Isolated() }):
-		return words.Plural(n, "key", "keys") + " may be " + words.Verb(n, "a held lock", "held locks") + " or data."
+		return words.Plural(n, "key", "keys") + " stayed: " + words.Verb(n, "a held lock", "held locks") + ", or data."
 	case s.suspectsOnlyLeaders():
 		return renewedFact(locks, n)
 	case !allCommon && allWanted:

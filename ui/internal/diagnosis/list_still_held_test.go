@@ -152,7 +152,7 @@ func TestAnIncrementedLockIsStillHeldUnlessItWasFree(t *testing.T) {
 		wantHeldKeys(t, list, want)
 		for _, row := range list.Rows {
 			wantIn(t, string(row.Age+" "+row.Note), "? value changes")
-			wantIn(t, string(surveyOf(s, 14*time.Second).Headline()), "may be held locks or data", "!No problem")
+			wantIn(t, string(surveyOf(s, 14*time.Second).Headline()), "stayed: held locks, or data", "!No problem")
 		}
 	}
 }

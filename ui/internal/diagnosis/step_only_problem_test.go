@@ -30,6 +30,11 @@ func TestABareWhyOffersTheReleaseOnlyOfItsOneProblemThatIsSurelyALock(t *testing
 			l.Owners[0].Token = `{"reason":"requested","at":"2026-01-24T19:14:31+00:00"}`
 			l.Copies[0].Token = l.Owners[0].Token
 		}},
+		"a record with an owner": {key: "lock:doc:7", change: func(_ *diagnosistest.Scene, l *inspect.Lock) {
+			l.Owners[0].Token = `{"owner":"jane","title":"Q3 report"}`
+			l.Owners[0].Name = "jane"
+			l.Copies[0].Token = l.Owners[0].Token
+		}},
 		"two problems": {key: "lock:report", change: func(s *diagnosistest.Scene, _ *inspect.Lock) { addNoExpiryProblem(s, "lock:backup") }},
 	} {
 		s := diagnosistest.New()
