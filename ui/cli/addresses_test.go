@@ -106,4 +106,7 @@ func TestLsSuggestsNodeIfAPossibleAddressMatchesNothing(t *testing.T) {
 			t.Errorf("dlock ls %s: exit code %d, stderr %q", arg, e.Code, e.Err)
 		}
 	}
+	for _, option := range []string{"--only=split", "--groups"} {
+		harness.WantOnEitherStream(t, s.Run("ls", "job:7001", option), "!with --node")
+	}
 }

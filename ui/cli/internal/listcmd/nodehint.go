@@ -11,11 +11,12 @@ import (
 // suggestNodes prints the command that was meant by arguments that look like addresses and match no key, as in
 // dlock ls HOST:PORT. all is empty if no list was made.
 func suggestNodes(f *cmdutil.Factory, c *cobra.Command, args []string, all []*lister) {
+	hidesMatches := c.Flags().Changed("only") || c.Flags().Changed("groups")
 	var globs, nodes []string
 	for i, arg := range args {
 		isAfterDash := c.ArgsLenAtDash() >= 0 && i >= c.ArgsLenAtDash()
 		hasMatch := slices.ContainsFunc(all, func(r *lister) bool { return r.matched[arg] })
-		looksLikeAddress := cmdutil.IsAddress(arg) || cmdutil.MayBeHosts(arg)
+		looksLikeAddress := cmdutil.IsAddress(arg) || !hidesMatches && cmdutil.MayBeHosts(arg) // job:7001 may be a key
 		if isAfterDash || hasMatch || !looksLikeAddress {
 			globs = append(globs, arg)
 		} else {
