@@ -24,8 +24,10 @@ It also passes if a mistyped GLOB matches nothing.`,
 Give --if-held-for with --watch. Without it, most ages are not proven, and a
 job that renews less often than every 30s can lose its lock.`,
 	"run": `If the lock is lost, the command is terminated, and two runs can overlap.
-If the command fails, its background work is terminated too.`,
-	"why": `It exits with 9 for a problem, and with 8 if it cannot tell. A suspect gives 0.`,
+If the command fails, its background work is terminated too.
+Daemons, and processes under sudo, can keep running without the lock.`,
+	"why": `It exits with 9 for a problem, and with 8 if it cannot tell. A suspect gives 0.
+So does a KEY that does not exist, and a deadlock or convoy without MONITOR.`,
 }
 
 // wantsShortHelp is false for the demo, whose help lists its scenarios, and for the completion of each shell, whose

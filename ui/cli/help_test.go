@@ -87,8 +87,16 @@ func TestTheHelpOptionIsShortAndLeadsToTheFullText(t *testing.T) {
 			t.Errorf("the full help of %s is not:\n%s", name, full)
 		}
 	}
-	release := harness.Invocation{Args: []string{"release", "--help"}}.Run(t)
-	harness.WantOnEitherStream(t, release, "does not stop the holder", "can lose its lock", "!Exit codes")
+	for name, warnings := range map[string][]string{
+		"acquire": {"is not renewed"},
+		"extend":  {"Do not shorten"},
+		"ls":      {"can pass despite a dead holder", "mistyped GLOB"},
+		"release": {"does not stop the holder", "can lose its lock", "!Exit codes"},
+		"run":     {"two runs can overlap", "without the lock"},
+		"why":     {"A suspect gives 0", "does not exist"},
+	} {
+		harness.WantOnEitherStream(t, harness.Invocation{Args: []string{name, "--help"}}.Run(t), warnings...)
+	}
 }
 
 func TestHelpRanksExitCodesAsReleaseDoes(t *testing.T) {
