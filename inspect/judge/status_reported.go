@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"dlock/inspect/dialect"
@@ -29,35 +30,37 @@ type reportedKind struct {
 	state State
 }
 
-// reportedKinds lacks the verdicts on copies that one read shows, and "unknown", which is about the exporter's own reads.
-var reportedKinds = map[Status]reportedKind{
-	{StatusTwoHolders, false}: {evidence.FindingOverrun, High, pastOverlapAdvice, ""},
-	{StatusTwoHolders, true}:  {evidence.FindingRetaken, Medium, pastOverlapAdvice, ""},
-	{StatusLost, false}:       {evidence.FindingLost, High, goneAdvice, ""},
-	{StatusLost, true}:        {evidence.FindingLost, Medium, goneAdvice, ""},
-	{StatusDeadlock, true}:    {evidence.FindingDeadlock, Medium, checkHolder, Held},
-	{StatusBlocking, false}:   {evidence.FindingBlocking, High, checkHolder, Held},
-	{StatusBlocking, true}:    {evidence.FindingUnrenewed, Medium, checkHolder, Held},
-	{StatusLeak, false}:       {evidence.FindingLeak, Medium, checkHolder, Held},
-	{StatusNoExpiry, false}:   {evidence.FindingNoExpiry, Medium, checkHolder, Held},
-	{StatusOverdue, false}:    {evidence.FindingOverdue, Medium, checkHolder, Held},
-	{StatusOverdue, true}:     {evidence.FindingRenewalStopped, High, checkHolder, Held},
-	{StatusPartial, false}:    {evidence.FindingPartial, Medium, checkHolder, Partial},
-}
+// reportedKinds lacks what only a trace shows, the verdicts on copies that one read shows, and "unknown", which is
+// about the exporter's own reads.
+var reportedKinds = sync.OnceValue(func() map[Status]reportedKind {
+	return map[Status]reportedKind{
+		{StatusTwoHolders, true}: {evidence.FindingRetaken, Medium, pastOverlapAdvice, ""},
+		{StatusLost, false}:      {evidence.FindingLost, High, goneAdvice, ""},
+		{StatusLost, true}:       {evidence.FindingLost, Medium, goneAdvice, ""},
+		{StatusDeadlock, true}:   {evidence.FindingDeadlock, Medium, checkHolder, Held},
+		{StatusBlocking, false}:  {evidence.FindingBlocking, High, checkHolder, Held},
+		{StatusBlocking, true}:   {evidence.FindingUnrenewed, Medium, checkHolder, Held},
+		{StatusLeak, false}:      {evidence.FindingLeak, Medium, checkHolder, Held},
+		{StatusNoExpiry, false}:  {evidence.FindingNoExpiry, Medium, checkHolder, Held},
+		{StatusOverdue, false}:   {evidence.FindingOverdue, Medium, checkHolder, Held},
+		{StatusOverdue, true}:    {evidence.FindingRenewalStopped, High, checkHolder, Held},
+		{StatusPartial, false}:   {evidence.FindingPartial, Medium, checkHolder, Partial},
+	}
+})
 
 const checkHolder = "Check whether its holder is still running and making progress."
 
 // Reportable reports whether a command takes this status from an exporter.
-func (s Status) Reportable() bool { return reportedKinds[s].finding != "" }
+func (s Status) Reportable() bool { return reportedKinds()[s].finding != "" }
 
 // OutlastsHold reports whether the problem is an overlap or a loss, which only the exporter can end.
 func (p *ReportedProblem) OutlastsHold() bool {
-	return p.Status.Reportable() && reportedKinds[p.Status].state == ""
+	return p.Status.Reportable() && reportedKinds()[p.Status].state == ""
 }
 
 // WithReportedProblem returns a copy of the lock with an exporter's problem, or l itself if that is over or adds nothing.
 func (l *Lock) WithReportedProblem(p *ReportedProblem) *Lock {
-	kind, isReportable := reportedKinds[p.Status]
+	kind, isReportable := reportedKinds()[p.Status]
 	if !isReportable || l.Muted || l.Companion != nil || l.Status() == p.Status {
 		return l
 	}
@@ -81,7 +84,7 @@ func (l *Lock) WithReportedProblem(p *ReportedProblem) *Lock {
 
 // hasHoldOf reports whether the hold that has the problem may still last.
 func (l *Lock) hasHoldOf(p *ReportedProblem) bool {
-	if l.State != reportedKinds[p.Status].state || l.earliestStart(p.At).After(p.At) {
+	if l.State != reportedKinds()[p.Status].state || l.earliestStart(p.At).After(p.At) {
 		return false
 	}
 	if len(l.Owners) == 0 {

@@ -14,7 +14,7 @@ func (w Writer) explainReported(c Case) Answer {
 	own := Of(w.Snapshot, c.Lock.WithoutReportedProblem())
 	own.leak = c.leak
 	own.skipped = c.skipped
-	if w.singledOut == c.Lock {
+	if w.singledOut == c.Lock && own.Class() == Problem {
 		w.singledOut = own.Lock
 	}
 	answer := w.Explain(own)

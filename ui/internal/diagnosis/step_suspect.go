@@ -67,6 +67,9 @@ func (w Writer) askAbout(c Case, subject text.Safe) Step {
 func (w Writer) ExplainUnasked(c Case) Answer {
 	answer := w.Explain(c)
 	isRelease := func(s Step) bool { return s.Kind == StepRelease }
+	if c.Lock.ReportedProblem() != nil { // no release rests on that
+		c = Of(w.Snapshot, c.Lock.WithoutReportedProblem())
+	}
 	if c.Class() == Problem || !answer.hasRelease() {
 		return answer
 	}

@@ -127,7 +127,7 @@ var alertIncidents = []alertIncident{
 		alert: "DlockHeldTooLong", variant: "of a masked glob", export: []string{"--max-hold=lock:mail:jane@example.com:*=1h"},
 		before: abandoning(5*time.Hour, "lock:mail:jane@example.com:7"),
 		metric: "dlock_stated_overdue", series: aboveZero,
-		code: exit.Incomplete, says: `masks its statement.*lock:mail:jane@example.com:7`, isSlow: true,
+		code: exit.Trouble, says: `masks its statement.*lock:mail:jane@example.com:7 is OVERDUE`, isSlow: true,
 	},
 	{
 		alert: "DlockHeldTooLong", export: []string{"--max-hold=lock:nightly=1h"}, before: abandoning(5*time.Hour, "lock:nightly"),

@@ -294,7 +294,7 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 	return connectAdvice[n.Connect]
 }
 
-var connectAdvice = map[evidence.ConnectFailure]text.Safe{
+var connectAdvice = [...]text.Safe{
 	evidence.ConnectUnknownHost:       "DNS: check that the hostname is correct and resolves on this machine.",
 	evidence.ConnectRefused:           "Connection refused: check that the server is running on that port.",
 	evidence.ConnectNoResponse:        "No response: check for a firewall, a routing problem or a hung server.",
