@@ -8,6 +8,7 @@ import (
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/holder"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/releasedialog"
 	"dlock/ui/tui/internal/screen"
@@ -28,6 +29,21 @@ type shownRow struct {
 	lock *inspect.Lock // nil for the row of a group
 	// group is the pattern of the row's group, or "" if it has locks of several.
 	group string
+}
+
+// hasOtherHolder reports whether a row shows the same lock with a holder of another name, whom the user has not checked.
+// The holders of a convoy change all the time, and none of them is its problem.
+func (r shownRow) hasOtherHolder(other shownRow) bool {
+	if r.rowID != other.rowID || r.lock == nil || other.lock == nil || r.lock.Status().Name == inspect.StatusConvoy {
+		return false
+	}
+	name := lockdesc.HoldersOf(r.lock).First().Name
+	otherName := lockdesc.HoldersOf(other.lock).First().Name
+	return name != "" && otherName != "" && name != otherName
+}
+
+func (r shownRow) isSameAs(other shownRow) bool {
+	return r.rowID == other.rowID && !r.hasOtherHolder(other)
 }
 
 // maxAdvised bounds the log of a view that is left alone for days.
@@ -51,7 +67,7 @@ func (log *adviceLog) recordRelease(at time.Time) {
 }
 
 func (log *adviceLog) add(row shownRow) {
-	log.advised = slices.DeleteFunc(log.advised, func(r shownRow) bool { return r.rowID == row.rowID })
+	log.advised = slices.DeleteFunc(log.advised, func(r shownRow) bool { return r.isSameAs(row) })
 	if len(log.advised) == maxAdvised {
 		log.advised = slices.Delete(log.advised, 1, 2) // the first is the likeliest to be under a check
 	}
@@ -147,7 +163,7 @@ func (a *App) noticeBeforeRelease() *cursorNotice {
 	n := &cursorNotice{selected: selected}
 	for _, row := range slices.Backward(a.advice.advised) {
 		isInGroup := row.deployment == a && row.id.DB == selected.id.DB && row.group == selected.group
-		isIncluded := row.rowID == selected.rowID || releasesGroup && isInGroup
+		isIncluded := row.isSameAs(selected) || releasesGroup && isInGroup
 		if !isIncluded {
 			n.earlier = append(n.earlier, row)
 		}
@@ -169,7 +185,7 @@ func (a *App) answerCursorNotice(k draw.Key) cmd {
 		named := a.cursorNotice.selected
 		a.cursorNotice = nil
 		selected, _ := a.selectedRow()
-		if selected.rowID == named.rowID {
+		if named.isSameAs(selected) {
 			a.chooseRow()
 		} else {
 			a.advice.add(named) // the cursor has moved again, which needs another notice
@@ -181,6 +197,7 @@ func (a *App) answerCursorNotice(k draw.Key) cmd {
 
 func (n *cursorNotice) render(sc *screen.Context, below []string) []string {
 	shown := releasedialog.CursorNotice{Selected: n.describe(n.selected)}
+	shown.IsSameLock = !slices.ContainsFunc(n.earlier, func(row shownRow) bool { return row.rowID != n.selected.rowID })
 	for _, row := range n.earlier {
 		shown.Earlier = append(shown.Earlier, n.describe(row))
 	}

@@ -146,6 +146,17 @@ func TestTheCursorNoticeNamesTheFirstOfManyLocks(t *testing.T) {
 	s.mustShow("earlier   "+checkedLock, "and 96 more")
 }
 
+func TestAnotherHolderOfTheSameLockNeedsANotice(t *testing.T) {
+	t.Parallel()
+	s := newScreen(t, 80, 24, plain, Config{})
+	s.laterShows(deadReport())
+	s.laterShows(withoutTTL(checkedLock, "web-2:72"))
+	s.press("X")
+	s.mustShow("The holder has changed", "holder web-1:71", "holder web-2:72")
+	s.press("X")
+	s.mustShow(asksForAWord)
+}
+
 func TestWhenXNeedsTheCursorNotice(t *testing.T) {
 	t.Parallel()
 	both := func(s *testScreen) { s.laterShows(deadReport(), deadBilling()) }
@@ -169,6 +180,7 @@ func TestWhenXNeedsTheCursorNotice(t *testing.T) {
 		"the user then filters":        {thenKeys("/", "b", "i", "l", "enter"), false},
 		"the user cancels a filter":    {thenKeys("/", "b", "esc"), true},
 		"the user tries a preset":      {thenKeys("w", "w"), true},
+		"the user cancels a mute":      {thenKeys("I", "n"), true},
 		"the user reads the help":      {thenKeys("?", "?"), true},
 		"the user visits the nodes":    {thenKeys("2", "1"), true},
 		"the cursor comes back": {func(s *testScreen) {

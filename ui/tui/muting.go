@@ -97,7 +97,7 @@ func (a *App) toggleMute() cmd {
 	patterns := a.selectedPatterns()
 	globs := fn.Map(patterns, mute.GlobOf)
 	name := words.Prose(patterns[0])
-	a.chooseRow()
+	a.locks.MovedAt = a.now // no choice for X, since the user may yet cancel
 	if a.selectedIsMuted() {
 		return a.setMutes(slices.DeleteFunc(slices.Clone(a.mutes.globs), func(glob string) bool {
 			return slices.Contains(globs, glob)

@@ -19,6 +19,8 @@ type CursorNotice struct {
 	Selected NoticeRow
 	// Earlier are the rows on which the view has advised before, the latest first.
 	Earlier []NoticeRow
+	// IsSameLock says that they all show the selected lock, with other holders.
+	IsSameLock bool
 }
 
 // NoticeRow is a lock, or the leaked locks of a group if Lock is nil.
@@ -47,7 +49,11 @@ func (n CursorNotice) Render(sc *screen.Context, below []string) []string {
 	w, room := dialogSize(sc, true)
 	nameWidth := w - draw.LabelWidth
 	p := sc.NewPage(w)
-	p.Text(sc.Weak, "The cursor has moved: this may not be the lock that you checked.")
+	if n.IsSameLock {
+		p.Text(sc.Weak, "The holder has changed: this may not be the one that you checked.")
+	} else {
+		p.Text(sc.Weak, "The cursor has moved: this may not be the lock that you checked.")
+	}
 	p.Gap()
 	p.Styled(sc.Strong, "selected", n.Selected.describe(sc, nameWidth))
 	named := n.Earlier
