@@ -16,7 +16,7 @@ func (s Statement) IsMasked() bool { return dialect.IsMaskedName(s.Glob) }
 // RealGlob returns the glob of these statements that a masked glob stands for, or "". A copy of the mask is not that.
 func (all Statements) RealGlob(masked string) string {
 	for _, s := range all {
-		if !s.IsMasked() && dialect.MaskGlob(s.Glob) == masked {
+		if !s.IsMasked() && dialect.StandsFor(masked, s.Glob) { // the exporter's version may mask other parts
 			return s.Glob
 		}
 	}

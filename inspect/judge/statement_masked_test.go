@@ -39,6 +39,17 @@ func TestTheScopeOfAMaskedStatementHasEachKeyOfItsRealGlob(t *testing.T) {
 	})
 }
 
+func TestARealGlobStandsForTheMaskOfAnotherVersion(t *testing.T) {
+	const glob = "lock:pass:Gate7:ops@example.com"
+	maskedLater := strings.Replace(dialect.MaskGlob("lock:ops@example.com"), "lock:", "lock:pass:Gate7:", 1)
+	stated := Statements{{Glob: "lock:order:*"}, {Glob: glob}}
+	for _, masked := range []string{dialect.MaskGlob(glob), maskedLater} {
+		if stated.RealGlob(masked) != glob {
+			t.Errorf("%s stands for %q", masked, stated.RealGlob(masked))
+		}
+	}
+}
+
 func TestTheScopeOfAMaskedStatementIsItsPlainBeginning(t *testing.T) {
 	stated := Statements{{Glob: "lock:order:*"}, {Glob: dialect.MaskGlob("lock:export:ops@example.com")}}
 	scopes := stated.MaskedScopes(nil)
