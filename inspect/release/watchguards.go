@@ -81,6 +81,11 @@ func (g *guarding) state() guardState {
 
 func (h *watched) awaitsGuard() bool { return h.state() == guardAwaited }
 
+// HasUnguarded reports whether some hold that is unchanged so far has no guard, so that only reads show a write to it.
+func (w *Watch) HasUnguarded() bool {
+	return w.keysOf(func(h *watched) bool { return h.state() == guardAbsent }) != nil
+}
+
 // guardGroup is the holds that may share a guard. Unique tokens get their own, since their release may not use it and
 // would look like a write to the other keys.
 type guardGroup struct {
