@@ -196,7 +196,10 @@ func TestOnlyAMixedSegmentIsMaskedAfterSecretAPIKeyAndPass(t *testing.T) {
 	r := rand.New(rand.NewPCG(seedtest.Seed(t), 0))
 	oneOf := func(all ...string) string { return all[r.IntN(len(all))] }
 	for range 2000 {
-		word := oneOf("secret", "Secret", "SECRET", "apikey", "apiKey", "pass", "db_pass", "dbPass", "DBPass", "JWTSecret", "bypass", "BYPASS", "secrets", "order")
+		word := oneOf(
+			"secret", "Secret", "SECRET", "apikey", "apiKey", "pass", "db_pass", "dbPass", "DBPass", "JWTSecret",
+			"bypass", "BYPASS", "secrets", "order",
+		)
 		small, capital, other := oneOf("", "ab"), oneOf("", "XY"), oneOf("", "7", "#", "$", "-", "_9")
 		pieces := []string{small, capital, other}
 		r.Shuffle(len(pieces), func(i, j int) { pieces[i], pieces[j] = pieces[j], pieces[i] })

@@ -136,6 +136,10 @@ func sameLocks(t *rapid.T, got, want judge.Snapshot) {
 		if diff := differ(*got.Locks[n], *want.Locks[n]); diff != "" {
 			t.Fatalf("%s: %s", got.Locks[n].ID.Key, diff)
 		}
+		undecided := *got.Locks[n] // a copy decides its status again
+		if got.Locks[n].Status() != undecided.Status() {
+			t.Fatalf("%s has kept the status %v, want %v", undecided.ID.Key, got.Locks[n].Status(), undecided.Status())
+		}
 	}
 }
 
@@ -153,6 +157,9 @@ func differ(a, b judge.Lock) string {
 	}
 	va, vb := reflect.ValueOf(a), reflect.ValueOf(b)
 	for n := range va.NumField() {
+		if va.Type().Field(n).Name == "settled" { // the lock's own address
+			continue
+		}
 		if !va.Field(n).CanInterface() {
 			if fmt.Sprint(reflect.Indirect(va.Field(n))) != fmt.Sprint(reflect.Indirect(vb.Field(n))) {
 				return va.Type().Field(n).Name + " differs"
