@@ -26,7 +26,7 @@ func runEach(dir string, matchOnly bool, testArgs []string) error {
 		if err != nil {
 			return err
 		}
-		if matchOnly {
+		if matchOnly || mutations.hasSwitch(name) {
 			continue
 		}
 		if err := expectFailures(dir, files, testArgs); err != nil {

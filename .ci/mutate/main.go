@@ -6,6 +6,10 @@
 // With -each, the edits have no switches. It compiles one at a time, and the given tests must fail:
 //
 //	go -C .ci run ./mutate -each [-build] ../inspect/judge -run WithoutASource . ../release
+//
+// It leaves the entries with a switch to -switched, which compiles them together and runs the tests once for each:
+//
+//	go -C .ci run ./mutate -switched ../inspect/judge [flags of the test binary]
 package main
 
 import (
@@ -27,13 +31,16 @@ func main() {
 	log.SetFlags(0)
 	buildOnly := flag.Bool("build", false, "only check that the mutations apply and compile; with -each, that they apply")
 	each := flag.Bool("each", false, "compile one mutation at a time, and expect the tests to fail")
+	switched := flag.Bool("switched", false, "compile the mutations with a switch once, and expect the tests to fail with each")
 	flag.Parse()
 	if flag.NArg() == 0 {
-		log.Fatal("usage: mutate [-each] [-build] PACKAGE-FOLDER [flags of go test]")
+		log.Fatal("usage: mutate [-each | -switched] [-build] PACKAGE-FOLDER [flags of go test]")
 	}
 	check := run
 	if *each {
 		check = runEach
+	} else if *switched {
+		check = runSwitched
 	}
 	if err := check(flag.Arg(0), *buildOnly, flag.Args()[1:]); err != nil {
 		log.Fatal(err)
