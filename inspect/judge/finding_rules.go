@@ -68,7 +68,9 @@ var rules = []rule{
 		say("That is harmless: the key's age does not mean that work is running.")},
 	{evidence.FindingStuck, Low, (*Case).renewsLikeALeader, (*Case).stuckText, (*Case).stuckAdvice},
 	{evidence.FindingStuck, Medium, (*Case).isStuckByDefault, (*Case).stuckText, (*Case).stuckAdvice},
+	{evidence.FindingDegraded, Medium, (*Case).isHeldBesideStaleCopy, (*Case).staleVotesText, say(staleVotesAdvice)},
 	{evidence.FindingDegraded, Medium, flagged(Degraded), (*Case).degradedText, (*Case).degradedAdvice},
+	{evidence.FindingLeftover, Medium, (*Case).isHeldBesideStaleCopy, (*Case).staleCopyText, (*Case).leftoverAdvice},
 	{evidence.FindingLeftover, Low, flagged(Leftover), (*Case).leftoverText, (*Case).leftoverAdvice},
 	{evidence.FindingUnreadable, Low, func(c *Case) bool { return len(c.ballots.replying(Blind)) > 0 },
 		(*Case).unreadableText,
@@ -152,10 +154,10 @@ func (c *Case) findings() (out []Finding) {
 	if c.hot && !c.held() {
 		// The state is that of one instant between two holds, and needs no explanation.
 		hot := Finding{ID: evidence.FindingHot, Severity: Low, Text: hotText, Advice: hotAdvice}
-		return c.withConvoy(append(c.overlapFindings(), hot))
+		return c.withConvoy(c.withStaleCopy(append(c.overlapFindings(), hot)))
 	}
 	if c.lock.State == Expired {
-		return c.withConvoy(c.withLeftover(c.goneFindings()))
+		return c.withConvoy(c.withStaleCopy(c.withLeftover(c.goneFindings())))
 	}
 	rules := rules
 	if !c.lock.OnRedis() {
@@ -170,7 +172,7 @@ func (c *Case) findings() (out []Finding) {
 		}
 	}
 
-	out = c.withRemarks(out)
+	out = c.withRemarks(c.withStaleCopy(out))
 	for n := range out {
 		if !c.lock.IsCertain() {
 			out[n].Severity = Low // a key that may be data raises no alarm

@@ -321,6 +321,10 @@ func (c *Case) partialText() string {
 	if c.recoveredToken() == recoveredJustNow {
 		return votes + " It was copied to quarantined nodes, and dlock cannot tell yet whether its client is the holder or a waiter."
 	}
+	rejecting := c.ballots.nodes(func(b *Ballot) bool { return b.observe().Reply == Free && c.past(b).rejectsLocks })
+	if len(rejecting) > 0 && !c.canGrantQuorum() {
+		text += " It leaves no quorum free while " + list(rejecting) + " may reject writes."
+	}
 	return text + " An acquire or release did not finish, or a holder lost its quorum and may still be running."
 }
 

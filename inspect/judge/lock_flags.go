@@ -55,7 +55,8 @@ func (c *Case) flags() []Flag {
 		flags = append(flags, Expiring)
 	}
 	isAwaited := func(b *Ballot) bool { return b.Late && !b.voteKnown() }
-	if bare && !c.now.Before(c.raceOverAt()) && !slices.ContainsFunc(c.ballots, isAwaited) {
+	isNoRace := bare && (!c.now.Before(c.raceOverAt()) || c.hasStaleCopy())
+	if isNoRace && !slices.ContainsFunc(c.ballots, isAwaited) {
 		flags = append(flags, Degraded)
 	}
 	if len(leftovers(l)) > 0 {

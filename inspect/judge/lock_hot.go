@@ -235,7 +235,7 @@ func (c *Case) confirmedFlags(flags []Flag) []Flag {
 	return slices.DeleteFunc(flags, func(f Flag) bool {
 		switch f {
 		case Degraded: // unless only unreachable nodes lack the token, which every holder will find
-			return c.unconfirmed && v.Agree+v.Silent < len(c.ballots)
+			return c.unconfirmed && v.Agree+v.Silent < len(c.ballots) && !c.hasStaleCopy()
 		case Expiring:
 			return c.unconfirmed && c.hot
 		case Leftover:

@@ -172,6 +172,9 @@ func (c *Case) mayHaveExpiredFirst(h holder) bool {
 func (t *History) Counted(node string, f *evidence.Facts) {
 	t.recordPromotion(node, f)
 	t.nodes.of(node).readServer(f)
+	if t.Quorum > 1 {
+		t.nodes.of(node).rejectsLocks = DeploymentFacts{}.rejectionBy(ServerFacts{Name: node, Facts: *f}) != RejectsNone
+	}
 	t.nodes.of(node).updateCounts(f, t.now)
 }
 

@@ -34,8 +34,11 @@ type nodeHistory struct {
 
 	// boot is when its process started.
 	boot evidence.Maybe[time.Time]
-	// startedEmpty says that none of its keys is older than boot, and hasAOF that a restart keeps its recent writes.
-	startedEmpty, hasAOF bool
+	// startedEmpty says that none of its keys is older than boot.
+	startedEmpty bool
+	// rejectsLocks says that it rejects writes, or may. factsAt is when its facts were last read.
+	rejectsLocks bool
+	factsAt      time.Time
 	// replacedData is the latest time at which it may have been flushed or have failed over.
 	replacedData time.Time
 	// marker is that of dlock's own clients. awaitsAdmission says that only one of those can end its quarantine.
@@ -107,8 +110,8 @@ func (h *nodeHistory) readServer(f *evidence.Facts) {
 	if !h.boot.Known || !f.Uptime.Known || boot.Sub(h.boot.Value).Abs() > startedTogether {
 		h.boot = evidence.Maybe[time.Time]{Value: boot, Known: f.Uptime.Known}
 	}
-	h.hasAOF = f.AOF.Value
-	h.startedEmpty = f.Forgets() || f.LoadedNoKeys && !h.hasAOF
+	h.startedEmpty = f.Forgets() || f.LoadedNoKeys && !f.AOF.Value
+	h.factsAt = f.At
 	h.marker = f.Marker
 	h.awaitsAdmission = (&ServerFacts{Facts: *f}).unadmitted()
 

@@ -135,10 +135,15 @@ func (e *Execution) rejected(now time.Time) string {
 
 // rejectsWrites reports whether a server is known to reject the locks of all clients.
 func (d DeploymentFacts) rejectsWrites(server ServerFacts) bool {
+	return d.rejectionBy(server) == RejectsAll
+}
+
+// rejectionBy goes by a server's own facts, and so ignores a quarantine.
+func (d DeploymentFacts) rejectionBy(server ServerFacts) Rejection {
 	var s Snapshot
 	d.writeFindings(server, s.addWithoutText)
 	r, _ := s.rejection(&NodeStatus{Name: server.Name, Eviction: server.Facts.Eviction})
-	return r == RejectsAll
+	return r
 }
 
 // writeFindings adds the findings that show whether a server accepts writes.

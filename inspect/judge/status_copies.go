@@ -35,7 +35,7 @@ func (l *Lock) CopyVerdict() CopyVerdict {
 
 func (l *Lock) copyVerdict(p presence) CopyVerdict {
 	switch {
-	case p == isHeld && l.lacksReachableVote():
+	case p == isHeld && l.lacksReachableVote(), p != isHeld && l.hasStaleCopy():
 		return CopiesDegraded
 	case (p == isPartial || p == isGone) && l.hasStrayCopy():
 		return CopiesStray
@@ -104,7 +104,8 @@ func (c *Case) hasMarkedNode() bool {
 // ends or a node evicts other keys.
 func (c *Case) votesDependOnNodes() bool {
 	l := c.lock
-	return c.mayBeStray() || l.Has(Degraded) && c.hasMarkedNode() && l.isLackedByNode()
+	isHeldBesideToken := l.State == Held && c.track.minority != nil
+	return c.mayBeStray() || isHeldBesideToken || l.Has(Degraded) && c.hasMarkedNode() && l.isLackedByNode()
 }
 
 // voteChecks schedules the steps of those locks. A few get one at each refresh. A restart can leave very many, which

@@ -39,6 +39,8 @@ func (l *Lock) Is(word string, now time.Time) bool {
 		return string(l.HoldStatus().Name) == strings.TrimSuffix(word, "?")
 	case string(StatusStray), string(StatusHot), string(StatusReleased), string(StatusNoLock):
 		return string(l.Status().Name) == word
+	case string(Degraded):
+		return l.Has(Degraded) || l.hasStaleCopy()
 	case string(Split), string(Partial), string(Unknown):
 		return string(l.State) == word && !l.Hot()
 	}

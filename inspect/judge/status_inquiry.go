@@ -61,7 +61,7 @@ func (s *Snapshot) Inquire(in Inquiry, assess func(*Lock) Assessment) func(*Lock
 // other on a minority and never reach the other nodes.
 func (in Inquiry) isTriedWithoutQuorum(l *Lock) bool {
 	var reached evidence.Maybe[int]
-	if in.FewestReached != nil {
+	if in.FewestReached != nil && !l.Muted {
 		reached = in.FewestReached(l.ID.Key)
 	}
 	wasReplaced := func(c Copy) bool { return c.Change == HandedOver }
@@ -130,9 +130,9 @@ func (s *Snapshot) lacksEveryLock(node string) bool {
 }
 
 // mayHaveLostVote reports whether something other than a race explains a missing vote: a node has lost the lock, or
-// stores another token that never expires.
+// stores another token that is stale or never expires.
 func (l *Lock) mayHaveLostVote(age holds.Age, started Starts) bool {
-	if len(started.MayHaveLost(l, age)) > 0 {
+	if l.hasStaleCopy() || len(started.MayHaveLost(l, age)) > 0 {
 		return true
 	}
 	isBlocked := func(c Copy) bool { return c.Answer == AnswerOther && c.Expiry.Never }

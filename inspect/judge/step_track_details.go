@@ -29,6 +29,7 @@ type details struct {
 	contended *contention     // nil for none
 	turnover  *turnover       // nil unless its tokens have changed quickly
 	quorums   *quorumHistory  // nil unless it is a Redlock that has changed hands, or has a token without a quorum
+	minority  *minorityTokens // nil unless it is a Redlock that may store a token without a quorum
 
 	holder    holder // the last known holder
 	lastOwner string // the last tracked holder's token, to show when no node is reachable

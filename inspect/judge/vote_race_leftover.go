@@ -79,6 +79,7 @@ func (tr *Track) RecordQuorum(ballots Ballots, quorum int) {
 		next.strays = append(next.strays, open.quorums.besideQuorum(t))
 	}
 	open.quorums = &next
+	open.minority = open.minority.after(ballots, &v, quorum)
 	open.close()
 }
 
@@ -86,7 +87,11 @@ func (tr *Track) RecordQuorum(ballots Ballots, quorum int) {
 func (c *Case) trackQuorums() {
 	tr := c.track
 	v := &c.verdict
-	if c.Store != dialect.Redis || c.Quorum < 2 || !c.ballots.exclusive(c.Quorum) {
+	isRedlock := c.Store == dialect.Redis && c.Quorum > 1
+	if isRedlock {
+		tr.minority = tr.minority.after(c.ballots, v, c.Quorum)
+	}
+	if !isRedlock || !c.ballots.exclusive(c.Quorum) {
 		tr.quorums = nil
 		return
 	}
@@ -145,10 +150,10 @@ func (c *Case) wasLeftByFailover(t Tally, since time.Time) bool {
 	return true
 }
 
-// discountLeftovers makes a lock free if its only token is a leftover.
+// discountLeftovers makes a lock free if its only token is a leftover, and keeps no client out.
 func (c *Case) discountLeftovers() {
 	v := &c.verdict
-	if v.State != Partial || len(v.Tallies) != 1 || !c.track.quorums.isLeftover(v.Tallies[0]) {
+	if v.State != Partial || len(v.Tallies) != 1 || !c.track.quorums.isLeftover(v.Tallies[0]) || !c.canGrantQuorum() {
 		return
 	}
 	c.hasOnlyLeftover = true

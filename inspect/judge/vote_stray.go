@@ -60,12 +60,9 @@ func (c *Case) loneToken() (token string, isAlone bool) {
 	if !c.mayBeStray() || !l.IsCertain() || c.anyWrongType() {
 		return "", false
 	}
-	free := 0
 	for i := range l.Copies {
 		one := &l.Copies[i]
 		switch {
-		case one.Answer == AnswerFree:
-			free++
 		case one.Answer != AnswerHeld && one.Answer != AnswerOther:
 		case !one.HasToken, one.Tokens != nil, one.Expiry.Never, isAlone && one.Token != token:
 			return "", false
@@ -74,7 +71,13 @@ func (c *Case) loneToken() (token string, isAlone bool) {
 			isAlone = true
 		}
 	}
-	return token, isAlone && free >= c.Quorum
+	return token, isAlone && c.canGrantQuorum()
+}
+
+// canGrantQuorum reports whether enough nodes lack the key, and can grant it.
+func (c *Case) canGrantQuorum() bool {
+	canGrant := func(b *Ballot) bool { return b.observe().Reply == Free && b.Master == "" && !c.past(b).rejectsLocks }
+	return countFunc(c.ballots, canGrant) >= c.Quorum
 }
 
 // hasUnsettledNode reports whether a node that replies is in quarantine, or may have restarted at any time.
@@ -135,35 +138,40 @@ func (c *Case) isRenewedAfter(release *Event) bool {
 	return false
 }
 
-// lossMayExplain reports whether a token would have a quorum with the nodes that may have lost it. A release rules that
-// out, except for routine evictions, which look like releases.
+// lossMayExplain reports whether a token would have a quorum with the nodes that may have lost it.
 func (c *Case) lossMayExplain(token string, wasReleased bool) bool {
+	erased := countFunc(c.ballots, func(b *Ballot) bool {
+		return b.observe().Reply == Free && !c.wasSeenToLack(b, token) && c.mayHaveLost(b, token, wasReleased)
+	})
+	return c.lock.hasQuorumWith(token, erased)
+}
+
+// mayHaveLost reports whether a node that lacks a token may have lost it. A release rules that out, except for routine
+// evictions, which look like releases.
+func (c *Case) mayHaveLost(b *Ballot, token string, wasReleased bool) bool {
 	l := c.lock
+	past := c.past(b)
 	recently := c.now.Add(-max(RestartShown, l.FullTTL))
 	mayHaveErased := func(at time.Time) bool {
 		isOlder := func(one Copy) bool { return one.isVoteFor(token) && l.mayPredate(&one, at) }
 		return at.After(recently) && slices.ContainsFunc(l.Copies, isOlder)
 	}
-	// A copy that was loaded from disk is older than its node's start, and the other nodes' snapshots may lack it.
-	mayHaveLoadedIt := func(b *Ballot) bool { return b.stores(token) && !c.past(b).startedEmpty }
-	outlastsStart := slices.ContainsFunc(c.ballots, mayHaveLoadedIt)
-	restarted := c.startsSince(recently).MayHaveErased(l, token)
-
-	erased := countFunc(c.ballots, func(b *Ballot) bool {
-		past := c.past(b)
-		switch {
-		case b.observe().Reply != Free:
-			return false
-		case mayHaveErased(past.evicted.to):
-			return true
-		case wasReleased:
-			return false
-		case outlastsStart && !past.hasAOF && mayHaveErased(past.boot.Value):
-			return true
-		}
-		return mayHaveErased(past.replacedData) || slices.Contains(restarted, b.Node.Name)
-	})
-	return l.hasQuorumWith(token, erased)
+	// A copy that was loaded from disk is older than its node's start, and the other nodes' files may lack it. That
+	// includes an append-only file, which is usually synced only once a second.
+	mayHaveLoadedIt := func(other *Ballot) bool { return other.stores(token) && !c.past(other).startedEmpty }
+	switch {
+	case mayHaveErased(past.evicted.to):
+		return true
+	case wasReleased:
+		return false
+	case mayHaveErased(past.replacedData):
+		return true
+	case !mayHaveErased(past.boot.Value):
+		return false
+	case slices.ContainsFunc(c.ballots, mayHaveLoadedIt):
+		return true
+	}
+	return slices.Contains(c.startsSince(recently).MayHaveErased(l, token), b.Node.Name)
 }
 
 func (c *Case) startsSince(since time.Time) Starts {

@@ -24,6 +24,12 @@ func upFor(d time.Duration) func(*evidence.Facts) {
 	return func(f *evidence.Facts) { f.Uptime = evidence.Known(d) }
 }
 
+func isFull(f *evidence.Facts) {
+	f.Eviction = "noeviction"
+	f.MaxMemory = evidence.Known[int64](1 << 20)
+	f.UsedMemory = f.MaxMemory
+}
+
 // onlyOnN1 has the replies of five nodes.
 func onlyOnN1(reply says) []says { return []says{reply, free, free, free, free} }
 
@@ -55,7 +61,9 @@ func TestOneReadCallsACopyStrayUnlessALossCanExplainItsVotes(t *testing.T) {
 		"enough restarts":        {restarted, []int{2, 3}, StatusPartial},
 		"restarts long ago":      {upFor(2 * time.Hour), []int{2, 3}, StatusStray},
 		"all started empty":      {startedEmpty, []int{1, 2, 3, 4, 5}, StatusStray},
-		"all loaded an AOF":      {restartedWithAOF, []int{1, 2, 3, 4, 5}, StatusStray},
+		"all loaded an AOF":      {restartedWithAOF, []int{1, 2, 3, 4, 5}, StatusPartial},
+		"one full node":          {isFull, []int{2}, StatusStray},
+		"two full nodes":         {isFull, []int{2, 3}, StatusPartial},
 		"all loaded snapshots":   {restarted, []int{1, 2, 3, 4, 5}, StatusPartial},
 		"only its node persists": {onlyN1Persists, []int{2, 3, 4, 5}, StatusPartial},
 		"too few flushes":        {flushed, []int{2}, StatusStray},
@@ -119,15 +127,50 @@ func TestWhatPollingHasSeenDecidesWhetherACopyIsStray(t *testing.T) {
 			s.after(5*time.Second, has("another", time.Second/2), free, free, free, free)
 			return s.settle(onlyOnN1(stored))
 		}, StatusStray},
-		"it is older than the restarts": {func(s *stage, stored says) Lock {
-			s.settle(onlyOnN1(stored))
+		"it was read once before the restarts": {func(s *stage, stored says) Lock {
+			s.step(onlyOnN1(stored)...)
 			restartTwo(s)
+			return s.settle(onlyOnN1(stored))
+		}, StatusPartial},
+		"nodes without persistence restart": {func(s *stage, stored says) Lock {
+			s.report(func(f *evidence.Facts) { f.LoadedNoKeys = true }, 1)
+			restartTwo(s)
+			return s.settle(onlyOnN1(stored))
+		}, StatusPartial},
+		"the restarted nodes were seen to lack it": {func(s *stage, stored says) Lock {
+			s.settle(onlyOnN1(stored))
+			s.report(upFor(48*time.Hour), 1, 2, 3, 4, 5)
+			s.step(onlyOnN1(stored)...)
+			restartTwo(s)
+			return s.settle(onlyOnN1(stored))
+		}, StatusStray},
+		"a flush is reported after the copy was read": {func(s *stage, stored says) Lock {
+			s.settle(onlyOnN1(stored))
+			s.report(func(f *evidence.Facts) { f.FlushedBy = f.At }, 2, 3)
+			return s.settle(onlyOnN1(stored))
+		}, StatusPartial},
+		"a leftover is beside full nodes": {func(s *stage, stored says) Lock {
+			next := storedUntil("nexttoken", s.now.Add(time.Hour))
+			s.settle([]says{stored, next, next, next, next})
+			s.report(isFull, 2, 3)
+			s.after(time.Minute, onlyOnN1(stored)...)
+			return s.settle(onlyOnN1(stored))
+		}, StatusPartial},
+		"replicas leave no quorum free": {func(s *stage, stored says) Lock {
+			s.master = map[int]string{3: "n2", 4: "n2"}
 			return s.settle(onlyOnN1(stored))
 		}, StatusPartial},
 		"another client has held the lock beside it": {func(s *stage, stored says) Lock {
 			next := storedUntil("nexttoken", s.now.Add(time.Hour))
 			s.settle([]says{stored, next, next, next, next})
 			return s.settle(onlyOnN1(stored))
+		}, StatusStray},
+		"a hung node runs a renewal from before the release": {func(s *stage, stored says) Lock {
+			s.step(all(5, stored)...)
+			s.settle([]says{nil, stored, stored, stored, stored})
+			s.step(nil, free, free, free, free)
+			s.track.nodes.of("n1").gapEnded = s.now
+			return s.settle(onlyOnN1(storedUntil(strayValue, s.now.Add(2*time.Hour))))
 		}, StatusStray},
 		"a node is in quarantine": {func(s *stage, stored says) Lock {
 			s.nodes[4].QuarantineEnds = s.now.Add(time.Hour)
@@ -138,8 +181,57 @@ func TestWhatPollingHasSeenDecidesWhetherACopyIsStray(t *testing.T) {
 		s := newStage(t, 5, Rules{})
 		s.report(upFor(48*time.Hour), 1, 2, 3, 4, 5)
 		l := c.play(s, storedUntil(strayValue, s.now.Add(time.Hour)))
-		if l.Status().Name != c.want {
+		if l.Status().Name != c.want || l.hasStrayCopy() != (c.want == StatusStray) {
 			t.Errorf("%s: %s, %v", name, l.Status(), l.Findings)
+		}
+	}
+}
+
+func TestOnlyTheOneTokenOfACertainLockIsAStray(t *testing.T) {
+	storing := func(r *evidence.Reading) says {
+		return func(now time.Time) evidence.Sample {
+			return evidence.Sample{Presence: evidence.Present, Reading: r, Life: time.Hour, Asked: when(now)}
+		}
+	}
+	for name, c := range map[string]struct {
+		change  func(*Case)
+		isStray bool
+	}{
+		"a plain token":            {func(*Case) {}, true},
+		"an attempt in quarantine": {func(c *Case) { c.lock.attemptedInQuarantine = true }, false},
+		"a possible lock":          {func(c *Case) { c.lock.Flags = []Flag{Perhaps} }, false},
+		"no token":                 {func(c *Case) { c.lock.Copies[0].HasToken = false }, false},
+		"several holders":          {func(c *Case) { c.lock.Copies[0].Tokens = []string{strayValue, "other"} }, false},
+		"two tokens":               {func(c *Case) { c.lock.Copies[1] = Copy{Answer: AnswerOther, HasToken: true, Token: "other"} }, false},
+		"a renewal in the trace":   {func(c *Case) { c.lock.Renewals = 1 }, false},
+		"an expiry before the next hold": {func(c *Case) {
+			c.lock.History = []Event{{Kind: Released, Token: strayValue}}
+			c.lock.History[0].addCause(CauseAfterExpiry)
+		}, false},
+		"a loss": {func(c *Case) {
+			c.lock.History = []Event{{Kind: Released, Token: strayValue}}
+			c.lock.History[0].addCause(CauseLost)
+		}, false},
+		"an eviction": {func(c *Case) {
+			c.lock.History = []Event{{Kind: Released, Token: strayValue}}
+			c.lock.History[0].addCause(CauseEvicted)
+		}, false},
+		"a forced release": {func(c *Case) {
+			c.lock.History = []Event{{Kind: Operator, Token: strayValue}, {Kind: Released, Token: strayValue}}
+			c.lock.History[0].addCause(CauseForced)
+		}, false},
+		"a lost hold": {func(c *Case) { c.locks.open(c.id.Key).lost = &lostHold{until: c.now.Add(time.Hour)} }, false},
+		"a list on another node": {func(c *Case) {
+			c.ballots[1] = &Ballot{Node: c.ballots[1].Node, Answers: true, Sampled: true, Sample: storing(odd("list", ""))(c.now)}
+		}, false},
+	} {
+		s := newStage(t, 5, Rules{})
+		s.report(upFor(48*time.Hour), 1, 2, 3, 4, 5)
+		s.step(onlyOnN1(has(strayValue, time.Hour))...)
+		step := &s.track.current
+		c.change(step)
+		if step.isStray() != c.isStray {
+			t.Errorf("%s: %t", name, !c.isStray)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func statusesIn(t *testing.T, s inspect.Snapshot) map[string]inspect.Status {
 		if isScanned && slices.ContainsFunc(exporter.Problems(), isExported) != status.Problem() {
 			t.Errorf("%s is %s, and the exporter has %v", l.ID.Key, status, exporter.Problems())
 		}
-		if l.State != inspect.Expired || status.Name == inspect.StatusStray {
+		if l.State != inspect.Expired || l.CopyVerdict() != inspect.CopiesSufficient {
 			statuses[l.ID.Key] = status
 		}
 	}
@@ -62,6 +62,8 @@ func showsMore(watched, later inspect.Status) bool {
 	switch watched.Name {
 	case inspect.StatusLost, inspect.StatusTwoHolders:
 		return later.Name != inspect.StatusStray
+	case inspect.StatusDegraded: // only the watcher has counted the holds beside a stale copy
+		return later.Name == inspect.StatusStray || later.Name == inspect.StatusPartial
 	case inspect.StatusStray, "":
 		return later.Name == inspect.StatusPartial
 	}
