@@ -12,6 +12,8 @@ type Reach struct {
 	Nodes []SampledNode
 	// Skips is sorted by the number of missed nodes, the highest first.
 	Skips []Skip
+	// Confined has the keys that some client keeps trying on too few nodes for a quorum, with their number.
+	Confined map[string]int
 	// OnQuorum has the keys whose clients' tokens a quorum of nodes has received or stored.
 	OnQuorum map[string]bool
 	// Unseen has, by key, the nodes on which no token of its clients was found.
@@ -42,6 +44,7 @@ type Skip struct {
 
 func (c *comparison) reach() Reach {
 	r := Reach{Skips: c.skips(), OnQuorum: make(map[string]bool), Unseen: make(map[string][]string)}
+	r.Confined = c.confined()
 	for _, n := range c.nodes {
 		r.Nodes = append(r.Nodes, SampledNode{Name: n.name, TracedFor: n.tracedFor, Unchecked: n.tracedFor == 0 && n.active == nil})
 	}

@@ -152,6 +152,27 @@ func TestTheNodesThatClientsMiss(t *testing.T) {
 	}
 }
 
+func TestARefusedClientIsConfinedOnlyIfItTriesNoOtherNode(t *testing.T) {
+	for _, c := range []struct {
+		turns, attempt string
+		want           int
+	}{
+		{"111", "r--", 1},
+		{"111", "rii", 1},
+		{"1112223331", "rcc", 1},
+		{"111", "rr---", 2},
+		{"1", "r--", 0},
+		{"111", "rgg", 0},
+		{"1112223331", "rgg", 0},
+		{"111", "rg-", 0},
+	} {
+		got := playScene(c.turns, clientAt(1, c.attempt)).compare(0).reach().Confined["lock:a"]
+		if got != c.want {
+			t.Errorf("%+v: %d", c, got)
+		}
+	}
+}
+
 func TestEachExactQuorumMayBeWhereAClientStops(t *testing.T) {
 	for attempt, want := range map[string]bool{"gg-": true, "g-g": true, "g--gg": true, "g--": false, "gggg-": false} {
 		skips := playScene("111", clientAt(1, attempt)).compare(0).reach().Skips

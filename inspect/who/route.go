@@ -137,36 +137,77 @@ func (c *comparison) findMissed(r *route, silent nodeSet) {
 	if len(r.grants) == 0 {
 		return
 	}
-	var unused, loggedIn nodeSet
-	since := slices.MinFunc(r.grants, func(a, b *attempt) int { return a.at.Compare(b.at) }).at
+	use := c.useOfNodes(r, r.grants)
+	r.connected = use.connected
+	r.missed = c.missedNodes(use, silent)
+	stopsAtQuorum := r.reached().size() == c.quorum && r.missed&^use.loggedIn == 0
+	if stopsAtQuorum || r.missed != 0 && c.wasAlwaysRefused(r) {
+		r.missed = 0
+	}
+}
+
+// nodeUse is what the nodes' lists of clients show of a party since some of its attempts.
+type nodeUse struct{ connected, unused, loggedIn nodeSet }
+
+func (c *comparison) useOfNodes(r *route, attempts []*attempt) (use nodeUse) {
+	since := slices.MinFunc(attempts, func(a, b *attempt) int { return a.at.Compare(b.at) }).at
 	for i, n := range c.nodes {
 		p := peer{host: r.host}
-		listed := slices.IndexFunc(r.grants, func(g *attempt) bool { return g.listed.has(i) })
+		listed := slices.IndexFunc(attempts, func(a *attempt) bool { return a.listed.has(i) })
 		if listed >= 0 {
-			p = r.grants[listed].peer
+			p = attempts[listed].peer
 		}
 		if n.lists(p) {
-			loggedIn |= only(i)
+			use.loggedIn |= only(i)
 		}
 		switch {
 		case r.proven.has(i):
 		case n.hasBeenActive(p, since):
-			r.connected |= only(i)
+			use.connected |= only(i)
 		case listed < 0:
-		case !c.mayHaveOtherAddress(p, c.nodes[r.grants[listed].voter], n, since), c.heldWithout(r, i):
-			unused |= only(i)
+		case !c.mayHaveOtherAddress(p, c.nodes[attempts[listed].voter], n, since), c.heldWithout(r, i):
+			use.unused |= only(i)
 		}
 	}
+	return use
+}
 
-	r.missed = unused
+func (c *comparison) missedNodes(use nodeUse, silent nodeSet) nodeSet {
 	// One silent node alone may be in quarantine, where a script refuses its clients without touching their keys.
-	if (c.all &^ (unused | silent | c.down)).size() < c.quorum {
-		r.missed |= silent
+	if (c.all &^ (use.unused | silent | c.down)).size() < c.quorum {
+		return use.unused | silent
 	}
-	stopsAtQuorum := r.reached().size() == c.quorum && r.missed&^loggedIn == 0
-	if stopsAtQuorum || r.missed != 0 && c.wasAlwaysRefused(r) {
-		r.missed = 0
+	return use.unused
+}
+
+// confined has the keys that some party keeps trying on too few nodes for a quorum, with the number of those nodes.
+// Unlike for a [Skip], refusals count: the party may have no other node, or stop at the first that refuses it.
+func (c *comparison) confined() map[string]int {
+	const fewestAttempts = 2 // one may still be on its way
+	type keyOfParty struct {
+		party
+		key string
 	}
+	attempts := make(map[keyOfParty][]*attempt)
+	for _, n := range c.nodes {
+		for _, a := range n.attempts {
+			id := keyOfParty{a.party, a.key}
+			attempts[id] = append(attempts[id], a)
+		}
+	}
+	confined := make(map[string]int)
+	for id, tried := range attempts {
+		r := c.routes[id.party]
+		if len(tried) < fewestAttempts || c.hasQuorum(r) {
+			continue
+		}
+		missed := c.missedNodes(c.useOfNodes(r, tried), c.groups[id.group].silent)
+		nodes := (c.all &^ missed).size()
+		if nodes < c.quorum {
+			confined[id.key] = max(confined[id.key], nodes)
+		}
+	}
+	return confined
 }
 
 // mayHaveOtherAddress reports whether a peer of one node may be among the active ones of another, as behind NAT.

@@ -70,7 +70,8 @@ type attempt struct {
 	tracedFor time.Duration
 	// released is zero unless the node has granted the token, and its client has removed it.
 	released time.Time
-	// listed has the nodes whose clients were listed after that, while its connection, that of peer, was still open.
+	// listed has the nodes whose clients were listed after that, or else after the attempt, while its
+	// connection, that of peer, was still open.
 	listed nodeSet
 	peer   peer
 	// idle is the longest time for which a listing has since shown that peer sent nothing to the node.
@@ -119,6 +120,7 @@ func (t *tokenLog) addUses(voter int, sampled period, uses []trace.TokenUse) {
 			unreleased[id] = a
 		} else if unreleased[id] != nil && t.isOnLock(u) {
 			unreleased[id].released = u.At
+			unreleased[id].listed = 0
 			delete(unreleased, id)
 		}
 	}
@@ -210,7 +212,7 @@ func (t *tokenLog) addCensus(began time.Time, listings []*listing) {
 			if isOpen { // CLIENT LIST can count a second too many
 				a.idle = max(a.idle, began.Sub(listings[i].active[p])-time.Second)
 			}
-			if isOpen && a.wasGranted() && began.Sub(a.at) > skew && began.After(a.released) {
+			if isOpen && began.Sub(a.at) > skew && began.After(a.released) {
 				a.listed |= listed
 				a.peer = p
 			}

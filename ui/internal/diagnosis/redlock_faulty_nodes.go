@@ -105,10 +105,18 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 	for _, n := range s.Target.Nodes {
 		if lost[n.Name] > 0 {
 			sentences = words.Join(" ", sentences, text.Name(n.Name)+" restarted "+words.Coarse(s.At, started[n.Name])+
-				" ago, and lacks "+words.Plural(lost[n.Name], "lock", "locks")+" that other nodes still store.")
+				" ago, and lacks "+onlyIf(s.hasUnreadVotes(n.Name), "at least ")+words.Plural(lost[n.Name], "lock", "locks")+
+				" that other nodes still store.")
 		}
 	}
 	return sentences
+}
+
+// hasUnreadVotes reports whether a node may lack further locks of the answer, since dlock has yet to read them there.
+func (s *Survey) hasUnreadVotes(node string) bool {
+	isUnread := func(c inspect.Copy) bool { return c.Node == node && c.Answer == inspect.AnswerPending }
+	hasUnreadVote := func(l *inspect.Lock) bool { return slices.ContainsFunc(l.Copies, isUnread) }
+	return s.Asked == nil && s.Scan.Pending > 0 || slices.ContainsFunc(s.answeredLocks(), hasUnreadVote)
 }
 
 // isHeldOnNodeOfSameAge reports whether a held lock is stored on another node that started at about the same time as

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"slices"
+	"strings"
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
@@ -32,6 +33,23 @@ func (c explainedLock) withStrayCopy(a Answer) Answer {
 		Sentence: c.key + " is " + strayMeaning() + ".",
 		Evidence: slices.DeleteFunc(facts, func(f Fact) bool { return f.Text == "" }),
 		Steps:    []Step{{Kind: StepWait, Advice: words.Prose(f.Advice)}},
+	}
+}
+
+// refutedStray replaces the finding of a stray copy that the inquiry has made a problem, since that finding calls the
+// copy harmless. It is nil for any other lock.
+func (c Case) refutedStray() *inspect.Finding {
+	f := c.findingWithID(evidence.FindingPartial)
+	if f == nil || !f.Stray || c.Hold.Name != inspect.StatusPartial {
+		return nil
+	}
+	nodes := strings.Join(c.nodesWith(inspect.AnswerHeld), ", ")
+	return &inspect.Finding{
+		ID:       f.ID,
+		Severity: inspect.Medium,
+		Text:     "The token exists only on " + nodes + ", and keeps out each client that tries no other node.",
+		Advice: "Check whether its holder is still running. If the nodes are shards, inspect one at a time; " +
+			"otherwise give each client all nodes.",
 	}
 }
 

@@ -42,6 +42,7 @@ func TestAStrayCopyIsAProblemOnlyOnShardsOrWithoutAQuorum(t *testing.T) {
 		"its clients reach one node": {func(_ *scene, r *Run) {
 			r.Reach.Skips = []who.Skip{{Keys: []string{"lock:a"}, Reached: []string{"n1"}, Missed: []string{"n2", "n3", "n4"}}}
 		}, true},
+		"a refused client tries no other node": {func(_ *scene, r *Run) { r.Reach.Confined = map[string]int{"lock:a": 1} }, true},
 		"tokens follow each other on one node": {func(s *scene, _ *Run) { s.Locks[0].Copies[0].Change = inspect.HandedOver }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -59,6 +60,7 @@ func TestAStrayCopyIsAProblemOnlyOnShardsOrWithoutAQuorum(t *testing.T) {
 			answer := one.writer().Explain(*one.Asked)
 			if c.isProblem {
 				wantIn(t, string(answer.Sentence+all.StrayNote(words.Voice{})), "too few nodes for a quorum", "!STRAY")
+				wantIn(t, fmt.Sprint(answer), "keeps out each client that tries no other node", "!Let it expire.")
 				return
 			}
 			wantIn(t, fmt.Sprint(answer), "lock:a is STRAY", "Let it expire.", "!running")
@@ -104,4 +106,14 @@ func TestASplitNamesTheRestartsThatCompleteOneTokensQuorum(t *testing.T) {
 		markStarted(scene, node, time.Minute)
 		wantIn(t, nodeWarnings(surveyOf(scene, time.Minute, asking("lock:a"))), want)
 	}
+}
+
+func TestACountOfLostCopiesIsALowerBoundWhileVotesAreUnread(t *testing.T) {
+	scene := fiveNodeScene()
+	addMinority(scene, "lock:a", 1, inspect.CopiesPartial)
+	addVoted(scene, "lock:b", "HHHHH").Copies[1].Answer = inspect.AnswerPending
+	markStarted(scene, "n2", time.Minute)
+	markStarted(scene, "n3", time.Minute)
+	wantIn(t, nodeWarnings(surveyOf(scene, time.Minute)),
+		"n2 restarted 1m00s ago, and lacks at least 1 lock", "n3 restarted 1m00s ago, and lacks 1 lock")
 }
