@@ -51,7 +51,7 @@ func TestLocksOnABareQuorum(t *testing.T) {
 	const margin = "26 locks lose quorum if n1, n3 or n4 fails"
 	harness.WantOnEitherStream(t, s.Run("ls"), margin)
 	harness.WantOnEitherStream(t, s.Run("doctor"), margin, "!next renewal")
-	harness.WantOnEitherStream(t, s.Run("get", "lock:job:7"), "quorum is lost if n1, n3 or n4 fails", "might not recreate lost keys")
+	harness.WantOnEitherStream(t, s.Run("get", "lock:job:7"), "quorum is lost if n1, n3 or n4 fails", "Do not restart", "!a leader")
 	_, report := watchUntil(s, margin, func() {})
 	harness.WantOnEitherStream(t, report, margin)
 	exportNodes(t, s.URLs...).await(`dlock_findings{about="node",id="bare-quorum",severity="medium"} 1`)
