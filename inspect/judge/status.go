@@ -117,10 +117,11 @@ var statusRules = []statusRule{
 	{Status{StatusOverdue, false}, true, isHeld, (*Lock).overdueAlone},
 	{Status{StatusOverdue, true}, true, isHeld, func(l *Lock) bool { return l.stalled() && l.hasOwnAlarm() }},
 	{Status{StatusTwoHolders, true}, true, isHeld | isPartial | isUndecided | isBetweenHolds, (*Lock).mayHaveTwoHolders},
+	// A loss comes before what failed nodes do to the copies. A free lock that was also retaken has the status above.
+	{Status{StatusLost, true}, true, isPartial | isGone, (*Lock).mayBeLost},
 	ofCopies(CopiesPartial),
 	ofCopies(CopiesUnknown),
 	ofCopies(CopiesDegraded),
-	{Status{StatusLost, true}, true, isPartial | isGone, (*Lock).mayBeLost},
 	{Status{StatusChained, false}, false, isHeld, unlessMuted(evidence.FindingChained)},
 	{Status{StatusLeaked, false}, false, isHeld, unlessMuted(evidence.FindingLeaked)},
 	// Every hold of a hot lock is short, so that its expiry says nothing.

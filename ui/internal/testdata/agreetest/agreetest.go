@@ -94,11 +94,11 @@ var recipes = []recipe{
 		})
 	}},
 	{"TWO-HOLDERS?", true, "hhh", found("retaken", inspect.Medium)},
+	{"LOST?", true, "hff", found("lost", inspect.Medium)},
+	{"LOST?", true, "fff", ended(inspect.Released, "possibly evicted; the holder may still be working")},
 	{"PARTIAL", true, "hff", found("partial", inspect.Medium)},
 	{"UNKNOWN", true, "huf", found("unknown", inspect.High)},
 	{"DEGRADED", true, "hhf", flagged(inspect.Degraded)},
-	{"LOST?", true, "hff", found("lost", inspect.Medium)},
-	{"LOST?", true, "fff", ended(inspect.Released, "possibly evicted; the holder may still be working")},
 	{"CHAINED", false, "hhh", found("chained", inspect.Low)},
 	{"LEAKED", false, "hhh", found("leaked", inspect.Low)},
 	{"EXPIRING", false, "hhh", flagged(inspect.Expiring)},
