@@ -23,6 +23,7 @@ type Failure struct {
 type ConnectFailure uint8
 
 // The failures to connect, by stage: the dial or its tunnel, the TLS handshake, and the first reply.
+// Recordings store these numbers, so a new one goes last.
 const (
 	ConnectOther ConnectFailure = iota // also for a failure on an established connection
 	ConnectUnknownHost

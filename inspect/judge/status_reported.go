@@ -72,12 +72,12 @@ func (l *Lock) WithReportedProblem(p *ReportedProblem) *Lock {
 	}
 	out := *l
 	out.add(Finding{
-		ID:          kind.finding,
-		Severity:    kind.severity,
-		Unconfirmed: p.Status.Unconfirmed,
-		Text:        "The exporter has had this problem since " + p.Since.Format(time.DateTime) + ".",
-		Advice:      kind.advice,
-		reported:    p,
+		ID:            kind.finding,
+		Severity:      kind.severity,
+		Unconfirmed:   p.Status.Unconfirmed,
+		Text:          "The exporter has had this problem since " + p.Since.Format(time.DateTime) + ".",
+		Advice:        kind.advice,
+		ReportedSince: evidence.MomentOf(p.Since),
 	})
 	return &out
 }
@@ -107,15 +107,35 @@ func (l *Lock) isWorsenedBy(s Status) bool {
 	return s.Rank() < l.Status().Rank() && !hasTTLNow && !hasAlarmElsewhere
 }
 
-// ReportedProblem returns the worst problem that the lock has from an exporter, or nil.
+// ReportedProblem returns the status and the start of the worst problem that the lock has from an exporter, or nil.
+// They follow from its findings alone, so that a recording or a saved list has them too.
 func (l *Lock) ReportedProblem() (worst *ReportedProblem) {
 	for i := range l.Findings {
-		p := l.Findings[i].reported
-		if p != nil && (worst == nil || p.Status.Rank() < worst.Status.Rank()) {
-			worst = p
+		f := &l.Findings[i]
+		status, isKnown := f.reportedStatus()
+		if isKnown && (worst == nil || status.Rank() < worst.Status.Rank()) {
+			worst = &ReportedProblem{Status: status, Since: f.ReportedSince.Time()}
 		}
 	}
 	return worst
+}
+
+func (f Finding) isReported() bool { return f.ReportedSince != 0 }
+
+// reportedStatus is the inverse of [Lock.WithReportedProblem].
+func (f *Finding) reportedStatus() (_ Status, isKnown bool) {
+	if f.ReportedSince == 0 {
+		return Status{}, false
+	}
+	if f.ID == evidence.FindingLikelyWaiters {
+		return Status{StatusBlocking, true}, true
+	}
+	for status, kind := range reportedKinds() {
+		if kind.finding == f.ID && status.Unconfirmed == f.Unconfirmed {
+			return status, true
+		}
+	}
+	return Status{}, false
 }
 
 // HasReportedStatus reports whether the lock would have another status without the exporter's problems.
@@ -125,15 +145,16 @@ func (l *Lock) HasReportedStatus() bool {
 
 // WithoutReportedProblem returns the lock as this process has classified it.
 func (l *Lock) WithoutReportedProblem() *Lock {
-	if l.ReportedProblem() == nil {
+	if !slices.ContainsFunc(l.Findings, Finding.isReported) {
 		return l
 	}
 	own := *l
-	own.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f Finding) bool { return f.reported != nil })
+	own.Findings = slices.DeleteFunc(slices.Clone(l.Findings), Finding.isReported)
 	return &own
 }
 
-// UnlistedLock returns a row without copies for a key that the scan has not found, and that is therefore free.
+// UnlistedLock returns a row without copies for a key that the scan has not found. It is free if the scan has
+// covered it and read all that it found, and else unknown.
 func (s *Snapshot) UnlistedLock(key string) *Lock {
 	l := &Lock{
 		ID:        ID{DB: s.Target.DB, Key: key},
@@ -146,7 +167,8 @@ func (s *Snapshot) UnlistedLock(key string) *Lock {
 	if s.Target.Topology == evidence.Cluster {
 		l.Votes.Of = 1
 	}
-	if !s.Quorum().CanRead() {
+	isScanned := s.Scan.Covers(l) && !s.Scan.Cut && s.Scan.Pending == 0
+	if !isScanned || !s.Quorum().CanRead() {
 		l.State = Unknown
 	}
 	return l

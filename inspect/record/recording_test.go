@@ -264,7 +264,6 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Scan.Denied = 0                                                // likewise
 	s.Target.Nodes[0].QuarantineEnds = time.Time{}                   // a finding tells it
 	s.Target.Nodes[0].RejectsLogin = false                           // advice for a live server
-	s.Target.Nodes[0].Connect = 0                                    // advice for a live server
 	s.Target.Nodes[0].RepliesLate = false                            // advice for a live server
 	l.Copies[0].AbsentAt = 0                                         // only dlock why uses it
 	s.Target.Nodes[0].NoMonitor, s.Scan.Misses = false, 0            // advice for a live server

@@ -28,6 +28,9 @@ var nodeFacts = tupleOf(13,
 	elementOf(asTexts, func(v *inspect.NodeStatus) *[]string { return &v.Denied }),
 	elementOf(asText, func(v *inspect.NodeStatus) *string { return &v.Partial }),
 	elementOf(peerFields.list(), func(v *inspect.NodeStatus) *[]inspect.Peer { return &v.Peers }),
+	elementOf(asNumber[evidence.ConnectFailure](), func(v *inspect.NodeStatus) *evidence.ConnectFailure {
+		return &v.Connect
+	}),
 )
 
 var peerFields = tupleOf(2,
@@ -77,6 +80,9 @@ var findingFields = tupleOf(4,
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.SecondHolder }),
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.Stray }),
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.Excused }),
+	elementOf(via(asTime, evidence.Moment.Time, evidence.MomentOf), func(v *inspect.Finding) *evidence.Moment {
+		return &v.ReportedSince
+	}),
 )
 
 var nodeFindingFields = tupleOf(2,

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/charmbracelet/x/exp/golden"
 
@@ -252,4 +253,21 @@ func TestGetShowsTheTokenThatReleasesALockClassifiedAsData(t *testing.T) {
 	harness.WantPhrases(t, s.GetOnTerminal(key).Out, "DATA", "token "+hash)
 	harness.WantCode(t, s.Run("release", key, "--token", hash), exit.OK)
 	harness.WantCode(t, s.Run("get", key), exit.NotThere)
+}
+
+func TestAStoredProblemOfAnExporterKeepsItsStatusAndGivesNoRelease(t *testing.T) {
+	t.Parallel()
+	for _, word := range []string{"overdue", "overdue?", "blocking", "blocking?", "leak", "lost", "lost?", "two-holders?"} {
+		s := picture(1, []inspect.Lock{lockOf("lock:a", in(time.Hour), harness.UniqueToken)})
+		s.Locks[0] = s.Locks[0].WithReportedProblem(&inspect.ReportedProblem{
+			Status: inspect.StatusNamed(word), Token: harness.UniqueToken, Since: s.At.Add(-time.Minute), At: s.At,
+		})
+		listed := harness.Invocation{Args: []string{"ls", "-o", "json"}, Fake: &harness.FakeInspector{Snapshot: s}}.Run(t)
+		for _, file := range []string{harness.WriteFile(t, listed.Out), harness.RecordRuns(t, []inspect.Snapshot{s})} {
+			e := harness.Invocation{Args: []string{"get", "lock:a", "--from", file}}.Run(t)
+			if !strings.Contains(e.Out, strings.ToUpper(word)+": reported by the exporter") || strings.Contains(e.Out, "dlock release") {
+				t.Errorf("%s from %s:\n%s%s", word, file, e.Out, e.Err)
+			}
+		}
+	}
 }

@@ -500,4 +500,7 @@ func (t *jsonText) findingFacts(f *inspect.Finding) {
 	t.truthIf("second_holder", f.SecondHolder)
 	t.truthIf("stray", f.Stray)
 	t.truthIf("excused", f.Excused)
+	if f.ReportedSince != 0 {
+		t.timestamp("reported_since", f.ReportedSince.Time())
+	}
 }

@@ -78,5 +78,6 @@ func (f Finding) finding(at time.Time) inspect.Finding {
 		SecondHolder:    f.SecondHolder,
 		Stray:           f.Stray,
 		Excused:         f.Excused,
+		ReportedSince:   evidence.MomentOf(time.Time(f.ReportedSince)),
 	}.Recovered(at)
 }

@@ -57,6 +57,7 @@ type Finding struct {
 	SecondHolder    bool      `json:"second_holder,omitempty"`
 	Stray           bool      `json:"stray,omitempty"`
 	Excused         bool      `json:"excused,omitempty"`
+	ReportedSince   timestamp `json:"reported_since,omitzero"`
 }
 
 // jsonNodeFinding is about some nodes, or about all if Nodes is empty.
@@ -118,5 +119,6 @@ func FindingOf(f inspect.Finding) Finding {
 		SecondHolder:    f.SecondHolder,
 		Stray:           f.Stray,
 		Excused:         f.Excused,
+		ReportedSince:   timestamp(f.ReportedSince.Time()),
 	}
 }

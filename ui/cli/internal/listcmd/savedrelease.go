@@ -11,8 +11,10 @@ import (
 )
 
 // savedRelease adds the commands that release a stuck lock from a file. An exporter's verdict rests on history
-// that a new dlock why lacks, so that may print no release.
+// that a new dlock why lacks, so that may print no release. A problem that the file's writer only took from an
+// exporter does not count.
 func savedRelease(pg *output.Page, l *inspect.Lock) {
+	l = l.WithoutReportedProblem()
 	if !l.OnRedis() || !releaseHelps(l.HoldStatus()) {
 		return
 	}
