@@ -209,7 +209,16 @@ func (e *exporterLink) overlay(evidence *exported.Evidence) *exported.Overlay {
 	defer e.mu.Unlock()
 	return evidence.Overlay(exported.Own{
 		Exempt: slices.Concat(s.Mute, s.Look.Data), Statements: s.Statements, Keys: e.wanted.Keys,
+		StuckAfter: e.ownStuckAfter(),
 	})
+}
+
+// ownStuckAfter is zero unless the user has set --stuck-after.
+func (e *exporterLink) ownStuckAfter() time.Duration {
+	if e.f.Settings.From("stuck-after").Kind == settings.FromDefault {
+		return 0
+	}
+	return e.f.Settings.Look.StuckAfter
 }
 
 // await queries the exporter unless that was done. own reads the servers without its evidence.
@@ -320,7 +329,10 @@ func (e *exporterLink) query(ctx context.Context, own Inspector) {
 	if evidence != nil && !e.onlyAges {
 		err = cmp.Or(err, evidence.CheckMasked(e.f.Settings.Statements))
 	}
-	if evidence != nil && e.f.Settings.From("stuck-after").Kind != settings.FromDefault {
+	if evidence != nil && e.takesProblems && !e.inBackground { // the live view is no check, and would ask again and again
+		err = cmp.Or(err, evidence.CheckProblems())
+	}
+	if evidence != nil && e.ownStuckAfter() > 0 {
 		evidence.StuckAfter = 0
 	}
 	e.settle(evidence, err)

@@ -50,6 +50,10 @@ func TestALossThatOnlyTheExporterSawReachesAllCommands(t *testing.T) {
 	old := "--exporter=" + replying(t, problemsOfReply.ReplaceAllString(bodyOf(t, address+"/locks?form=evidence"), ""))
 	harness.WantCode(t, laptopOf(s).Run("ls", "--fail-on", "problem", old), exit.OK)
 	harness.WantPrinted(t, laptopOf(s).Run("ls", "--fail-on", "lost", old), exit.Usage, "one read cannot show lost")
+
+	cut := problemsOfReply.ReplaceAllString(bodyOf(t, address+"/locks?form=evidence"), `,"problems":[],"more_problems":true`)
+	e := laptopOf(s).Run("ls", "--fail-on", "problem", "--exporter="+replying(t, cut))
+	harness.WantPrinted(t, e, exit.Incomplete, "more problems than the 1,000")
 }
 
 // withProblem serves an exporter's replies with one problem about a hold, or fails while isDown is set.

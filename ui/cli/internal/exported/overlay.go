@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
@@ -17,6 +18,8 @@ type Own struct {
 	// Exempt has the globs of mute and data.
 	Exempt     []string
 	Statements inspect.Statements
+	// StuckAfter is zero unless the user has set it.
+	StuckAfter time.Duration
 	// Keys are those that the user has named, which replace their masks.
 	Keys []string
 }
@@ -162,7 +165,7 @@ func (o *Overlay) withProblems(l *inspect.Lock, name string) *inspect.Lock {
 		return l
 	}
 	for _, p := range o.list.byKey[name] {
-		if p.OutlastsHold() || !o.allowsHold(l, p) {
+		if p.OutlastsHold() || !o.allowsHold(l, p) && !o.allowsAge(l, p) {
 			l = l.WithReportedProblem(p)
 		}
 	}
@@ -186,4 +189,16 @@ func (o *Overlay) allowsHold(l *inspect.Lock, p *judge.ReportedProblem) bool {
 	}
 	theirs := o.evidence.statements.Of(l.ID.Key)
 	return theirs == nil || own.MaxHold != theirs.MaxHold || own.Leaders != theirs.Leaders
+}
+
+// allowsAge reports whether the problem may rest on the exporter's --stuck-after, while the hold is within the user's.
+// That setting has no part in the problem of a younger, a stated or an overdue hold.
+func (o *Overlay) allowsAge(l *inspect.Lock, p *judge.ReportedProblem) bool {
+	mayRestOnAge := p.Status.Name == inspect.StatusBlocking || p.Status.Name == inspect.StatusNoExpiry
+	if !mayRestOnAge || l.State != inspect.Held || l.Stated != nil || l.Overdue() {
+		return false
+	}
+	theirs := o.evidence.ownStuckAfter
+	isPastTheirs := l.HeldSince.IsZero() || p.At.Sub(l.HeldSince) >= theirs
+	return o.own.StuckAfter > theirs && isPastTheirs && !l.Has(inspect.Stuck)
 }

@@ -149,3 +149,99 @@ func TestAWatchKeepsItsUnchangedLocksAndFollowsLaterProblems(t *testing.T) {
 		t.Error("the problem has not ended")
 	}
 }
+
+func TestALongListKeepsOverlapsAndLossesAndSaysThatItIsCut(t *testing.T) {
+	for _, blocking := range []int{maxProblems - 2, maxProblems - 1, 5 * maxProblems} {
+		var all []Problem
+		for _, n := range rand.New(rand.NewPCG(1, 0)).Perm(blocking) {
+			all = append(all, Problem{heldLock(fmt.Sprintf("lock:a:%04d", n), oldToken), inspect.StatusNamed("blocking"), polledAt})
+		}
+		all = append(all,
+			Problem{heldLock("lock:y", oldToken), inspect.StatusNamed("lost?"), polledAt},
+			Problem{heldLock("lock:z", oldToken), inspect.StatusNamed("two-holders?"), polledAt},
+		)
+		evidence := evidenceWith(t, all...)
+		list := evidence.problems.Load()
+		for _, key := range []string{"lock:y", "lock:z", "lock:a:0000", fmt.Sprintf("lock:a:%04d", maxProblems-3)} {
+			if list.nameOf(key) == "" {
+				t.Errorf("of %d problems, that of %s is missing", len(all), key)
+			}
+		}
+		isCut := evidence.CheckProblems() != nil
+		if len(list.byKey) != maxProblems || isCut != (len(all) > maxProblems) {
+			t.Errorf("of %d problems, %d have arrived; cut: %t", len(all), len(list.byKey), isCut)
+		}
+	}
+}
+
+func TestOnlyTheProblemsOfAQueryAreMasked(t *testing.T) {
+	var all []Problem
+	for _, key := range []string{"lock:a", "lock:b", "mutex:c", secretKey} {
+		all = append(all, Problem{heldLock(key, oldToken), inspect.StatusNamed("overdue"), polledAt})
+	}
+	for _, c := range []struct {
+		query Query
+		want  string
+	}{
+		{Query{Keys: []string{"lock:b"}}, "lock:b"},
+		{Query{Keys: []string{dialect.MaskName(secretKey)}}, secretKey},
+		{Query{Globs: []string{"mutex:*"}}, "mutex:c"},
+		// A right guess and a wrong one get the same reply.
+		{Query{Globs: []string{"lock:user:j*"}}, secretKey},
+		{Query{Globs: []string{"lock:user:x*"}}, secretKey},
+	} {
+		var masked []string
+		got := c.query.SelectProblems(all, func(l *inspect.Lock) shared.Part {
+			masked = append(masked, l.ID.Key)
+			return shared.PartOf("", scanOf(l))
+		})
+		if len(got.problems) != 1 || !slices.Equal(masked, []string{c.want}) {
+			t.Errorf("%+v has %d problems, and masks %q", c.query, len(got.problems), masked)
+		}
+	}
+}
+
+func TestTheUsersStuckAfterWinsOverAProblemThatRestsOnTheExporters(t *testing.T) {
+	for _, c := range []struct {
+		word      string
+		age, own  time.Duration
+		isProblem bool
+	}{
+		{"blocking?", 20 * time.Minute, 0, true},
+		{"blocking?", 20 * time.Minute, time.Hour, false},
+		{"blocking", 20 * time.Minute, time.Hour, false},
+		{"blocking?", 2 * time.Minute, time.Hour, true},
+		{"overdue", 20 * time.Minute, time.Hour, true},
+		{"lost?", 20 * time.Minute, time.Hour, true},
+	} {
+		l := heldLock("lock:a", oldToken)
+		l.HeldSince = polledAt.Add(-c.age)
+		evidence := evidenceWith(t, Problem{l, inspect.StatusNamed(c.word), polledAt})
+		evidence.ownStuckAfter = 10 * time.Minute
+		got := evidence.Overlay(Own{StuckAfter: c.own}).AddToLocks([]*inspect.Lock{l})[0].Status()
+		if got.Problem() != c.isProblem {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestAKeyIsFreeOnlyOnceTheScanHasCoveredIt(t *testing.T) {
+	evidence := evidenceWith(t, Problem{heldLock("lock:a", oldToken), inspect.StatusNamed("lost?"), polledAt})
+	for _, c := range []struct {
+		scan inspect.Progress
+		want inspect.State
+	}{
+		{inspect.Progress{}, inspect.Unknown},
+		{inspect.Progress{Passes: 1, Cut: true}, inspect.Unknown},
+		{inspect.Progress{Passes: 1, Pending: 1}, inspect.Unknown},
+		{inspect.Progress{Passes: 1}, inspect.Expired},
+	} {
+		s := scanOf()
+		s.Scan = c.scan
+		s.Scan.Match = []string{"lock:*"}
+		l := evidence.Overlay(Own{}).AddToScan(s).Locks[0]
+		if l.State != c.want || l.Status().String() != "lost?" {
+			t.Errorf("%+v: %s, %s", c.scan, l.State, l.Status())
+		}
+	}
+}

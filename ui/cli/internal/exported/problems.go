@@ -2,6 +2,7 @@ package exported
 
 import (
 	"cmp"
+	"errors"
 	"iter"
 	"slices"
 	"strings"
@@ -23,6 +24,8 @@ const (
 	maxTokenBytes = 128
 )
 
+var errManyProblems = errors.New("has more problems than the 1,000 that it sends; name a key or a narrower glob")
+
 // Problem is one that the exporter has.
 type Problem struct {
 	Lock   *inspect.Lock
@@ -41,27 +44,80 @@ func ProblemsOf(all iter.Seq[*period.Problem]) (taken []Problem) {
 	return taken
 }
 
-// SelectProblems returns the worst of those that the query asks about, with their locks as serve masks them.
-func (q Query) SelectProblems(all []Problem, serve func(*inspect.Lock) shared.Part) []Problem {
-	slices.SortFunc(all, func(a, b Problem) int {
-		if a.Status != b.Status {
-			return cmp.Compare(a.Status.Rank(), b.Status.Rank())
-		}
-		return strings.Compare(a.Lock.ID.Key, b.Lock.ID.Key)
-	})
-	isAsked := q.matcher()
-	var selected []Problem
+// Selection has the problems for one reply.
+type Selection struct {
+	problems []Problem
+	// isCut says that the query asks about more.
+	isCut bool
+}
+
+// SelectProblems returns the first of those that the query asks about, with their locks as serve masks them.
+// There may be very many, so it masks only those, and never sorts all.
+func (q Query) SelectProblems(all []Problem, serve func(*inspect.Lock) shared.Part) (s Selection) {
+	compare := problemOrder()
+	trim := func() {
+		slices.SortFunc(s.problems, compare)
+		s.isCut = s.isCut || len(s.problems) > maxProblems
+		s.problems = s.problems[:min(len(s.problems), maxProblems)]
+	}
+	isAsked := q.lockMatcher()
 	for _, p := range all {
-		if len(selected) == maxProblems {
-			break
+		isTooLate := s.isCut && compare(p, s.problems[maxProblems-1]) > 0
+		if isTooLate || !isAsked(p.Lock) {
+			continue
 		}
-		p.Lock = serve(p.Lock).Document().Locks[0]
-		isOfAll := len(q.Keys)+len(q.Globs) == 0 || !p.Lock.OnRedis()
-		if (isOfAll || isAsked(p.Lock.ID.Key)) && len(p.Lock.ID.Key) <= maxKeyBytes {
-			selected = append(selected, p)
+		s.problems = append(s.problems, p)
+		if len(s.problems) == 2*maxProblems {
+			trim()
 		}
 	}
-	return selected
+	trim()
+
+	for i := range s.problems {
+		s.problems[i].Lock = serve(s.problems[i].Lock).Document().Locks[0]
+	}
+	s.problems = slices.DeleteFunc(s.problems, func(p Problem) bool { return len(p.Lock.ID.Key) > maxKeyBytes })
+	return s
+}
+
+// problemOrder puts overlaps and losses first, since a command cannot find those itself, and then the worst.
+func problemOrder() func(a, b Problem) int {
+	statuses := inspect.Statuses()
+	places := make(map[inspect.Status]int)
+	for rank, status := range statuses {
+		places[status] = rank
+		if !(&judge.ReportedProblem{Status: status}).OutlastsHold() {
+			places[status] += len(statuses)
+		}
+	}
+	return func(a, b Problem) int {
+		if a.Status != b.Status {
+			return cmp.Compare(places[a.Status], places[b.Status])
+		}
+		return strings.Compare(a.Lock.ID.Key, b.Lock.ID.Key)
+	}
+}
+
+// lockMatcher is [Query.matcher] for locks that are not masked yet.
+func (q Query) lockMatcher() func(*inspect.Lock) bool {
+	isAsked := q.matcher()
+	return func(l *inspect.Lock) bool {
+		switch {
+		case len(q.Keys)+len(q.Globs) == 0, !l.OnRedis():
+			return true
+		case len(q.Globs) > 0: // with the real name, a client could guess it letter by letter
+			return isAsked(dialect.MaskName(l.ID.Key))
+		}
+		return isAsked(l.ID.Key)
+	}
+}
+
+// CheckProblems returns an error if the exporter has more problems for the query than it has sent.
+func (e *Evidence) CheckProblems() error {
+	if e.hasMoreProblems && !e.IsUnconfirmed {
+		return errManyProblems
+	}
+	return nil
 }
 
 // writtenProblems is not nil, by which a reader knows that the exporter lists its problems.

@@ -83,7 +83,8 @@ type Evidence struct {
 	ownStuckAfter time.Duration
 	ownGlobs      []string
 
-	isIncomplete bool
+	isIncomplete    bool
+	hasMoreProblems bool
 
 	name string
 	// at is the latest possible time of the snapshot, and earliestAt allows for the way of the reply.
@@ -266,6 +267,7 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 		e.groups, err = agecache.DecodeGroups(d.Groups, theirs, e.at)
 	}
 	e.takeProblems(d.Problems)
+	e.hasMoreProblems = d.HasMore
 	return e, err
 }
 

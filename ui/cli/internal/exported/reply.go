@@ -35,6 +35,8 @@ type deployment struct {
 	IsIncomplete bool `json:"incomplete,omitempty"`
 	// Problems is nil in the reply of 0.26.0 and earlier.
 	Problems []problem `json:"problems"`
+	// HasMore says that Problems lacks some of those that the query asks about.
+	HasMore bool `json:"more_problems,omitempty"`
 }
 
 type problem struct {
