@@ -22,7 +22,7 @@ func (w Writer) explainReported(c Case) Answer {
 	problem := c.Lock.ReportedProblem()
 	report := Fact{AboutCause, words.ExporterHas(problem, w.Snapshot.At)}
 	answer.Evidence = slices.Insert(answer.Evidence, 0, report)
-	addsOnlyWaiters := own.isStuck() && !problem.OutlastsHold()
+	addsOnlyWaiters := (own.isStuck() || own.LeadsLeak()) && !problem.OutlastsHold()
 	if !c.Lock.HasReportedStatus() || addsOnlyWaiters {
 		return answer
 	}

@@ -30,7 +30,7 @@ type leak struct {
 // renewed, or whose clients have a harmful bug, stays a separate problem, since releasing the leak would not solve it.
 func (c Case) mayBeLeaked() bool {
 	hasOtherCause := c.Holder.Renewal == inspect.RenewalOnTime || c.harmfulBug() != nil
-	hasLeakStatus := c.Hold.Name == inspect.StatusLeak || c.Hold.Name == inspect.StatusLeaked
+	hasLeakStatus := c.LeadsLeak() || c.Hold.Name == inspect.StatusLeaked
 	return hasLeakStatus || c.isStuck() && !hasOtherCause
 }
 
@@ -56,12 +56,12 @@ func (k *leak) add(c Case) {
 }
 
 // joinLeaks collects the locks of each leak, and links each problem to its leak. It removes the suspects that a leak
-// already counts. A group has a leak only if one of its problems has the status LEAK.
+// already counts. A group has a leak only if one of its problems leads it.
 func (s *Survey) joinLeaks(assess func(*inspect.Lock) inspect.Assessment) {
 	s.leaks = make(map[string]*leak)
 	hasUnreadKeys := !s.isScanned() || s.Scan.Pending+s.Scan.Unread+s.Scan.Capped > 0 || s.NodeTrouble
 	for _, c := range s.Problems {
-		if c.Hold.Name == inspect.StatusLeak {
+		if c.LeadsLeak() {
 			group := s.groupOf(c.Lock)
 			s.leaks[group] = &leak{
 				group: group, oldest: *c, newest: *c, worst: *c,
@@ -101,9 +101,15 @@ func (s *Survey) leakOf(c Case) *leak {
 	return s.leaks[s.groupOf(c.Lock)]
 }
 
-// FollowsLeak reports whether the lock is part of a leak, but is not the one lock (with the status LEAK) that
-// represents the leak in an answer.
-func (c Case) FollowsLeak() bool { return c.leak != nil && c.Hold.Name != inspect.StatusLeak }
+// LeadsLeak reports whether the lock represents a leak. Its status is then LEAK, unless an exporter has a worse one.
+func (c Case) LeadsLeak() bool { return c.Hold.Name == inspect.StatusLeak || hasHiddenLeak(c.Lock) }
+
+func hasHiddenLeak(l *inspect.Lock) bool {
+	return l.HasReportedStatus() && l.WithoutReportedProblem().HoldStatus().Name == inspect.StatusLeak
+}
+
+// FollowsLeak reports whether the lock is part of a leak, but is not the one that represents it in an answer.
+func (c Case) FollowsLeak() bool { return c.leak != nil && !c.LeadsLeak() }
 
 // LeakGroup returns the key pattern of the leak that the lock is part of, or "" if the lock is in no leak.
 func (c Case) LeakGroup() string {

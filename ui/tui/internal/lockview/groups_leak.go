@@ -22,7 +22,7 @@ func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
 	for _, i := range f.ranked {
 		g := f.members.Values[i].group
 		lead := f.cases[locks[i].ID]
-		isLead := lead.current && lead.Hold.Name == inspect.StatusLeak
+		isLead := lead.current && lead.LeadsLeak()
 		if !isLead || leakOfGroup(rows, g) != nil {
 			continue
 		}
@@ -34,7 +34,11 @@ func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
 		}
 		if f.isRecent(g.largeLeakAt) {
 			g.leakIndex = len(rows)
-			rows = append(rows, &GroupRow{Pattern: g.pattern, problem: inspect.Known(lead.Hold), first: locks[i], firstCase: lead})
+			leak := inspect.Known(lead.Hold)
+			if lead.Hold.Name != inspect.StatusLeak { // that lock has its own row, for the exporter's problem
+				leak.Value = lead.Lock.WithoutReportedProblem().HoldStatus()
+			}
+			rows = append(rows, &GroupRow{Pattern: g.pattern, problem: leak, first: locks[i], firstCase: lead})
 		}
 	}
 	return rows

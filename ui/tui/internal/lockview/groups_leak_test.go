@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
@@ -85,5 +86,26 @@ func TestALargeLeakHasOneRowInAGroupWithLongHolds(t *testing.T) {
 	show(v, snapshotAt(1, locks[:5]...), 120, 36)
 	if len(v.Rows) != 1 {
 		t.Errorf("while it is being released: %s", rowNames(v))
+	}
+}
+
+func TestAnExportersProblemOnItsFirstLockDoesNotHideALeak(t *testing.T) {
+	locks := deadOrders(12, evidence.FindingLeak)
+	lead := slices.IndexFunc(locks, func(l *inspect.Lock) bool { return l.Status().Name == inspect.StatusLeak })
+	blocking := inspect.StatusNamed("blocking?")
+	locks[lead] = locks[lead].WithReportedProblem(&inspect.ReportedProblem{
+		Status: blocking, Token: locks[lead].Owners[0].Token, Since: tuitest.Ago(time.Minute), At: tuitest.Ago(0),
+	})
+	if locks[lead].Status() != blocking {
+		t.Fatal(locks[lead].Status())
+	}
+	v := new(View)
+	sc := show(v, snapshotAt(0, locks...), 120, 36)
+	if len(v.Rows) != 2 || !slices.ContainsFunc(v.groups, (*GroupRow).isLargeLeak) {
+		t.Errorf("the rows are %s", rowNames(v))
+	}
+	shown := v.Render(sc)
+	for _, want := range []string{"BLOCKING?", "LEAK", "is leaking"} {
+		tuitest.LineWith(t, shown, want)
 	}
 }
