@@ -61,7 +61,30 @@ func handshakeFailureOf(err error) evidence.ConnectFailure {
 	case isUntrusted:
 		return evidence.ConnectUntrusted
 	case isOfNetwork && network.Op == "remote error": // how crypto/tls returns the server's alert
-		return evidence.ConnectClientCertificate
+		return alertFailureOf(network.Err)
 	}
 	return evidence.ConnectNoTLS
+}
+
+// alertFailures has the TLS alerts for which an option helps, by their numbers in RFC 8446.
+var alertFailures = map[tls.AlertError]evidence.ConnectFailure{
+	40:  evidence.ConnectClientCertificate, // handshake failure, which TLS 1.2 sends for lack of a certificate
+	42:  evidence.ConnectClientCertificate, // bad certificate
+	43:  evidence.ConnectClientCertificate, // unsupported certificate
+	44:  evidence.ConnectClientCertificate, // revoked certificate
+	45:  evidence.ConnectClientCertificate, // expired certificate
+	46:  evidence.ConnectClientCertificate, // unknown certificate
+	48:  evidence.ConnectClientCertificate, // unknown certificate authority
+	112: evidence.ConnectWrongName,         // unrecognized name
+	116: evidence.ConnectClientCertificate, // certificate required
+}
+
+// alertFailureOf compares texts, since crypto/tls does not export the type of an alert that it has received.
+func alertFailureOf(received error) evidence.ConnectFailure {
+	for alert, failure := range alertFailures {
+		if received.Error() == alert.Error() {
+			return failure
+		}
+	}
+	return evidence.ConnectOther
 }

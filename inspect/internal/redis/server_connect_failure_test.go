@@ -51,6 +51,7 @@ func TestAFailedHandshakeHasItsKind(t *testing.T) {
 
 func TestAFailedDialHasItsKind(t *testing.T) {
 	at := func(stage node.Stage, err error) error { return &node.StageError{Stage: stage, Err: err} }
+	alert := func(n tls.AlertError) error { return at(node.TLS, &net.OpError{Op: "remote error", Err: n}) }
 	unknownHost := at(node.Dial, &net.OpError{Op: "dial", Err: &net.DNSError{Name: "tls.example"}})
 	for _, c := range []struct {
 		err  error
@@ -63,6 +64,10 @@ func TestAFailedDialHasItsKind(t *testing.T) {
 		{at(node.Dial, &net.OpError{Op: "dial", Err: os.ErrNotExist}), evidence.ConnectOther},
 		{at(node.Via, errors.New("the command failed")), evidence.ConnectTunnel},
 		{at(node.TLS, os.ErrDeadlineExceeded), evidence.ConnectNoTLS},
+		{alert(48), evidence.ConnectClientCertificate},
+		{alert(112), evidence.ConnectWrongName},
+		{alert(70), evidence.ConnectOther}, // the protocol version
+		{alert(80), evidence.ConnectOther}, // an internal error
 		{at(node.Password, errors.New("connection refused")), evidence.ConnectOther},
 		{os.ErrDeadlineExceeded, evidence.ConnectOther},
 	} {
