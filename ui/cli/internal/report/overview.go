@@ -137,6 +137,13 @@ func (r report) seeBelow(all int, thing string) {
 	}
 }
 
+// morePeriods counts those after the first few. No other section lists them.
+func (r report) morePeriods(all int) {
+	if all > maxInOverview {
+		r.line("* %s", output.Count(all-maxInOverview, "more such period"))
+	}
+}
+
 func (r report) shortWait(s *record.Summary, w *record.Wait) {
 	who := words.Plural(w.Most, "client", "clients")
 	if w.Processes {
@@ -251,7 +258,7 @@ func (r report) shortLostQuorums(s *record.Summary) {
 				when, o.Worst.Granting, o.Worst.Nodes, output.NodesNeeded(o.Worst.Needed))
 		}
 	}
-	r.seeBelow(len(s.LostQuorums), "such period")
+	r.morePeriods(len(s.LostQuorums))
 }
 
 func (r report) shortShortages(s *record.Summary) {
@@ -277,7 +284,7 @@ func (r report) shortShortages(s *record.Summary) {
 		r.line("* **Too few nodes were reachable** %s: %d of %d, and %s, so %s could be acquired or renewed%s",
 			r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed), which, unless)
 	}
-	r.seeBelow(len(s.Shortages), "such period")
+	r.morePeriods(len(s.Shortages))
 }
 
 func (r report) shortOutages(s *record.Summary) {

@@ -246,3 +246,11 @@ func TestTheSummaryNamesALostQuorum(t *testing.T) {
 	wantReport(t, &record.Summary{LostQuorums: []record.LostQuorum{lost}},
 		[]string{"**The quorum was lost** from ", " for 12.0s: 1 of 3 nodes could grant locks, and 2 are needed"}, []string{"reachable"})
 }
+
+func TestTheSummaryDoesNotPointToPeriodsThatNoSectionLists(t *testing.T) {
+	s := &record.Summary{
+		LostQuorums: make([]record.LostQuorum, maxInOverview+2),
+		Shortages:   make([]record.Shortage, maxInOverview+1),
+	}
+	wantReport(t, s, []string{"* 2 more such periods\n", "* 1 more such period\n"}, []string{"see below"})
+}
