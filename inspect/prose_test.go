@@ -33,14 +33,15 @@ var proseAllowed = map[string]int{
 	"inspect/who/server.go":                          1,
 	"ui/internal/words/unreadable.go":                4,
 	// The error of a library, or the output of a user's command.
-	"demo/store/postgres.go":              2,
-	"inspect/postgres/connect.go":         2, // and a reply of PgBouncer
-	"inspect/postgres/urlerrors.go":       1,
-	"ui/cli/internal/audit/log.go":        2,
-	"ui/cli/internal/exportcmd/auth.go":   1,
-	"ui/cli/internal/exportcmd/export.go": 1,
-	"ui/cli/mistyped.go":                  1,
-	"ui/internal/settings/tomlrepair.go":  1,
+	"inspect/internal/redis/server_connect_failure.go": 2, // crypto/tls exports no type for a received alert
+	"demo/store/postgres.go":                           2,
+	"inspect/postgres/connect.go":                      2, // and a reply of PgBouncer
+	"inspect/postgres/urlerrors.go":                    1,
+	"ui/cli/internal/audit/log.go":                     2,
+	"ui/cli/internal/exportcmd/auth.go":                1,
+	"ui/cli/internal/exportcmd/export.go":              1,
+	"ui/cli/mistyped.go":                               1,
+	"ui/internal/settings/tomlrepair.go":               1,
 	// An error of the lock core, which names no option or address. These may only shrink.
 	"ui/cli/internal/cmdutil/completeness.go": 1,
 	"ui/cli/internal/lockcmd/failure.go":      2,

@@ -167,6 +167,9 @@ func complete(t *testing.T, inv harness.Invocation) []string {
 }
 
 func TestCompletion(t *testing.T) {
+	const allButHeld = "split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held," +
+		"blocking?,two-holders,two-holders?,lost,lost?,overdue,leak,convoy,deadlock," +
+		"deadlock?,overdue?,chained,leaked,hot,stray,perhaps,data,no-lock,released,"
 	config := harness.WriteConfig(t, "[profile.prod]\nnodes = [\"redis://h\"]\n[profile.test]\n[profile.\"odd name\"]\n[profile.\"$(reboot)\"]\n")
 	locks := []inspect.Lock{
 		lockOf("lock:a", never, "t"), lockOf("lock:b", never, "t"), lockOf("job:c", never, "t"),
@@ -190,7 +193,7 @@ func TestCompletion(t *testing.T) {
 		{"a password to ask for", harness.Invocation{Args: []string{"get", "--askpass", ""}}, nil},
 		{"words", harness.Invocation{Args: []string{"ls", "--theme", ""}}, []string{"default", "dark", "light", "mono", "high-contrast"}},
 		{"formats", harness.Invocation{Args: []string{"acquire", "-o", ""}}, []string{"text", "env", "json"}},
-		{"words behind others", harness.Invocation{Args: []string{"ls", "--fail-on", "split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,overdue,leak,convoy,deadlock,"}}, []string{"split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,overdue,leak,convoy,deadlock,held"}},
+		{"words behind others", harness.Invocation{Args: []string{"ls", "--fail-on", allButHeld}}, []string{allButHeld + "held"}},
 		{"one word and no list", harness.Invocation{Args: []string{"doctor", "--acl", "look,"}}, []string{"look", "release", "lock", "who", "sentinel"}},
 		{"no files for what is none", harness.Invocation{Args: []string{"--node", ""}}, nil},
 		{"no files for what is none, behind a command", harness.Invocation{Args: []string{"release", "--reason", ""}}, nil},
