@@ -162,7 +162,11 @@ func (l *Lock) decide() decision {
 	d.rank = l.worstRank(p, d.copies)
 	d.holdRank = d.rank
 	if statusRules[d.rank].Name == StatusDegraded {
-		d.holdRank = l.worstRank(p, CopiesSufficient)
+		onHealthyNodes := CopiesSufficient
+		if p == isPartial { // only a stale copy is stored, between two holds
+			onHealthyNodes = CopiesStray
+		}
+		d.holdRank = l.worstRank(p, onHealthyNodes)
 	}
 	return d
 }

@@ -72,8 +72,10 @@ func (all *minorityTokens) after(ballots Ballots, v *Verdict, quorum int) *minor
 		}
 		m := &next[next.index(t.Token)]
 		m.bare = m.bare.after(v, readAt)
-		// Counting nodes instead of votes ignores those that a holder has lost in a race.
-		if len(ballots)-v.Silent-len(t.Nodes) > quorum {
+		// Counting nodes instead of votes ignores those that a holder has lost in a race. Clients may well use a node
+		// that only dlock cannot read, or reads late.
+		down := countFunc(ballots, func(b *Ballot) bool { return b.Node.State == NodeDown })
+		if len(ballots)-down-len(t.Nodes) > quorum {
 			m.bare = bareHolds{}
 		}
 	}

@@ -47,3 +47,29 @@ func TestACopyIsStaleOnlyIfItKeepsLeavingHoldsABareQuorum(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeThatOnlyDlockCannotReadIsAVoteToSpare(t *testing.T) {
+	s := newStage(t, 5, Rules{})
+	old := storedUntil(strayValue, s.now.Add(time.Hour))
+	denied := func(at time.Time) evidence.Sample {
+		one := free(at)
+		one.Presence = evidence.Forbidden
+		return one
+	}
+	for n := range 6 {
+		holder := storedUntil(fmt.Sprintf("5d02c1f0-8a55-4c8e-9f0e-%012d", n), s.now.Add(time.Hour))
+		for _, reply := range []says{free, holder, holder, holder, holder} {
+			l, _ := s.step(reply, reply, reply, denied, old)
+			if l.hasStaleCopy() {
+				t.Fatalf("hold %d: %v", n, l.Findings)
+			}
+		}
+	}
+}
+
+func TestAStaleCopyAloneLeavesNoHoldUnknown(t *testing.T) {
+	l := Lock{State: Partial, Findings: []Finding{{ID: evidence.FindingLeftover, Severity: Medium}}}
+	if l.Status().Name != StatusDegraded || l.HoldStatus().Problem() {
+		t.Errorf("the lock is %s, and its hold %s", l.Status(), l.HoldStatus())
+	}
+}

@@ -58,12 +58,12 @@ func statusesIn(t *testing.T, s inspect.Snapshot) map[string]inspect.Status {
 
 // showsMore reports whether a watcher's status rests on events that a later process cannot know: a loss, or a release or
 // a write that rules out a restart as the cause of a lone copy. The later process then has the cautious status.
-func showsMore(watched, later inspect.Status) bool {
+func showsMore(watched, later inspect.Status, isHeld bool) bool {
 	switch watched.Name {
 	case inspect.StatusLost, inspect.StatusTwoHolders:
 		return later.Name != inspect.StatusStray
 	case inspect.StatusDegraded: // only the watcher has counted the holds beside a stale copy
-		return later.Name == inspect.StatusStray || later.Name == inspect.StatusPartial
+		return !isHeld && (later.Name == inspect.StatusStray || later.Name == inspect.StatusPartial)
 	case inspect.StatusStray, "":
 		return later.Name == inspect.StatusPartial
 	}
@@ -126,7 +126,8 @@ func compareOutputs(t *testing.T, d *agreetest.Redlock, agreed map[inspect.Statu
 		later := []map[string]inspect.Status{statusesIn(t, ls), statusesIn(t, get), statusesIn(t, why)}
 		for _, key := range agreetest.Keys {
 			status := later[0][key]
-			if later[1][key] != status || later[2][key] != status || watched[key] != status && !showsMore(watched[key], status) {
+			isHeld := slices.ContainsFunc(last.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key && l.State == inspect.Held })
+			if later[1][key] != status || later[2][key] != status || watched[key] != status && !showsMore(watched[key], status, isHeld) {
 				t.Errorf("round %d: %s with %s is %s in the view, %s in ls, %s in get and %s in why",
 					round, key, d.Votes(key), watched[key], status, later[1][key], later[2][key])
 			} else if watched[key] == status {
