@@ -33,7 +33,7 @@ var proseAllowed = map[string]int{
 	"inspect/who/server.go":                          1,
 	"ui/internal/words/unreadable.go":                4,
 	// The error of a library, or the output of a user's command.
-	"inspect/internal/redis/server_connect_failure.go": 2, // crypto/tls exports no type for a received alert
+	"inspect/internal/redis/server_connect_failure.go": 1, // the Reason of an x509 error is a typed value
 	"demo/store/postgres.go":                           2,
 	"inspect/postgres/connect.go":                      2, // and a reply of PgBouncer
 	"inspect/postgres/urlerrors.go":                    1,
