@@ -154,7 +154,8 @@ func MatchesGlobs(globs []string, key string) bool {
 func (i *replayInspector) Look(context.Context) (inspect.Snapshot, error) {
 	s, err := i.recording.At(i.index)
 	s.Locks = slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool {
-		hasEnded := l.State == inspect.Expired && l.Companion == nil && !l.GoneAt.IsZero()
+		isStored := l.State != inspect.Expired || l.Companion != nil || l.CopyVerdict() == inspect.CopiesStray
+		hasEnded := !isStored && !l.GoneAt.IsZero()
 		endedNormally := hasEnded && !l.Status().Problem()
 		return endedNormally || !MatchesGlobs(i.match, l.ID.Key)
 	})
