@@ -110,12 +110,7 @@ func bareQuorum(locks []*Lock) (f NodeFinding, found bool) {
 	return f, true
 }
 
-// lacking lists the nodes that were read and do not store the first owner's token.
-func (l *Lock) lacking() []string {
-	return l.nodes(func(c *Copy) bool { return c.Answer == AnswerFree || c.Answer == AnswerOther })
-}
-
-// isLackedByNode reports whether [Lock.lacking] has a node, without the cost of its list.
+// isLackedByNode reports whether a node was read and does not store the first owner's token.
 func (l *Lock) isLackedByNode() bool {
 	for i := range l.Copies {
 		answer := l.Copies[i].Answer

@@ -64,7 +64,8 @@ func (l *Lock) WithReportedProblem(p *ReportedProblem) *Lock {
 	if !isReportable || l.Muted || l.Companion != nil || l.Status() == p.Status {
 		return l
 	}
-	if !p.OutlastsHold() && !(l.hasHoldOf(p) && l.isWorsenedBy(p.Status)) {
+	applies := p.OutlastsHold() || l.hasHoldOf(p) && l.isWorsenedBy(p.Status)
+	if !applies {
 		return l
 	}
 	if p.Status.Name == StatusBlocking && p.Status.Unconfirmed && l.Overdue() {
